@@ -30,7 +30,7 @@ public final class Bookmark {
     private final AtomicLong slot;
     private final AtomicInteger group;
 
-    /** For a view that {@link #inGroup} has created, the bookmark that the view advances. */
+    /** If {@link #inGroup} created this bookmark as a view, the original bookmark, which advances with the view. */
     private final @Nullable Bookmark viewed;
 
     /** Creates a bookmark that has observed no slot. */
@@ -48,7 +48,7 @@ public final class Bookmark {
      * Recreates a bookmark from its slot alone. Such a bookmark does not know its group, so its first read from a group
      * of a {@link PaxosHost} needs a majority of the replicas. {@link #parse} has no such cost.
      *
-     * @param slot the value that {@link #slot} returned in that process
+     * @param slot the value that {@link #slot} returned in the process that had the bookmark
      * @return a new bookmark
      * @throws IllegalArgumentException if the slot is negative
      */
@@ -83,7 +83,7 @@ public final class Bookmark {
 
     /** {@return the group and the slot as text for {@link #parse}} The text can be used in a cookie or a URL. */
     public String token() {
-        long seen = slot(); // The slot is read first, because the group is set first.
+        long seen = slot(); // Read the slot before the group, because an update sets them in the opposite order.
         return group() + "." + seen;
     }
 

@@ -88,7 +88,8 @@ public final class Freshness {
      * applications do not need it.
      *
      * <p>A bookmark's slot is sufficient only if it came from the same group. Otherwise the read must be confirmed by a
-     * majority, because the replica may belong to a removed group whose successor the user has already seen.
+     * majority. The replica's group may have been removed, and the user may already have seen a new group with the same
+     * name.
      *
      * @param id the group's id
      * @return the requirement that the group's replica must meet

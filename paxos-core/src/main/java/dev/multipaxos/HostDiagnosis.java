@@ -15,7 +15,7 @@ final class HostDiagnosis {
 
     static List<Problem> of(HostStatus host) {
         List<Problem> problems = new ArrayList<>();
-        // Without a catalog leader, the problem that reports the missing leader lists the unreachable hosts.
+        // If the catalog has no leader, a separate problem reports that and already lists the unreachable hosts.
         if (host.catalogLeader() != 0 && !host.unreachable().isEmpty()) {
             problems.add(new Problem(
                     Reason.HOSTS_UNREACHABLE,

@@ -75,7 +75,10 @@ public final class NodeHealth {
         GROUPS_UNDER_REPLICATED(false),
         /** Some groups have been moving for ten minutes, or for one minute to a host that is unreachable. */
         MOVES_STUCK(false),
-        /** Some groups have no reachable host with their data. Every host reports them. */
+        /**
+         * For some groups, all hosts that have the data are unreachable. Every host reports these groups, even if it
+         * does not run them.
+         */
         GROUPS_UNREACHABLE(false),
         /** Some replicas on this host wait for the data of a restore into the running cluster. */
         GROUPS_AWAITING_RESTORE(false),

@@ -8,8 +8,9 @@ import java.io.OutputStream;
  * applying commands.
  *
  * <p>A snapshot that holds resources should also implement {@link AutoCloseable}. The library then closes it exactly
- * once, whether or not it was written. If the library abandons any other snapshot of a {@link DurableStateMachine}, it
- * calls {@link #writeTo} with a stream that fails on the first write.
+ * once, whether or not it was written. A snapshot of a {@link DurableStateMachine} can instead release its resources in
+ * a {@code finally} block in {@link #writeTo}. If such a snapshot is not {@code AutoCloseable} and is no longer needed,
+ * the library still calls {@code writeTo}, with a stream that fails on the first write.
  */
 @FunctionalInterface
 public interface Snapshot {

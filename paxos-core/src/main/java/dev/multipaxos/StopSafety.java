@@ -46,8 +46,9 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
     /**
      * Evaluates the statuses of hosts that were just collected. A host can be stopped if the catalog meets the four
      * conditions above, none of the host's groups is moving, and each of its groups keeps a majority of replicas that
-     * are running, know their leader and have caught up. The check is conservative: among the groups that run on the
-     * same hosts, it counts a host only if all of that host's replicas qualify.
+     * are running, know their leader and have caught up. The check is conservative: groups that run on the same set of
+     * hosts are evaluated together. A host counts toward their majority only if its replicas of all these groups meet
+     * the conditions.
      *
      * @param statuses the status of each host that responded; the other hosts count as unavailable
      * @return the result, in which the members are the hosts

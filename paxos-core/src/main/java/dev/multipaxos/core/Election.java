@@ -202,7 +202,7 @@ final class Election {
 
     /** Becomes a follower and restarts the randomized election timer. */
     void follow() {
-        // A follower gets here for each proposal, and storing a reference makes work for the garbage collector.
+        // This runs for each proposal. Skip needless assignments, because storing a reference costs GC work.
         if (phase != Phase.FOLLOWING || !preVoted.equals(Ballot.ZERO) || !released.equals(Ballot.ZERO)) {
             phase = Phase.FOLLOWING;
             preVoted = Ballot.ZERO;

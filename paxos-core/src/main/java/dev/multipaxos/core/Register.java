@@ -149,8 +149,8 @@ public record Register(
 
     /**
      * Checks whether a node is the only possible leader. That is the case if the node is the only member. After members
-     * are added, it remains the case until the change is settled, because they can learn of the change only from this
-     * node.
+     * are added, it remains the case until the change is settled, because the new members can learn of the change only
+     * from this node.
      *
      * @param node a node id
      * @return whether the node has to lead even if it is unhealthy

@@ -66,7 +66,7 @@ final class BackupScan {
     private final long upToMillis;
     private final Map<Integer, Found> groups = new TreeMap<>();
     private final Map<Integer, Begun> begun = new HashMap<>();
-    private final Set<Integer> tooNew = new HashSet<>(); // The groups that the full backup has after the limits.
+    private final Set<Integer> tooNew = new HashSet<>(); // Groups whose full backup is past the requested slot or time.
     private Map<Integer, Long> behind = Map.of();
     private SnapshotPart.@Nullable Header catalog;
     private int lastNumber;
@@ -75,7 +75,7 @@ final class BackupScan {
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
     private boolean isListingFinal; // Whether the list of groups has reached the requested time.
-    private boolean isListingTooNew; // Whether the full backup lists the groups of a later time.
+    private boolean isListingTooNew; // Whether the full backup's list of groups is newer than the requested time.
     private String unknownListing = "";
 
     /** Creates a scan. The slot limit applies to each group. */
@@ -194,7 +194,10 @@ final class BackupScan {
         return isInLog && catalog != null;
     }
 
-    /** {@return whether the full backup has a state of a selected group that is later than the limits} */
+    /**
+     * {@return whether the full backup's list of groups, or its copy of a selected group, is past the requested slot or
+     * time}
+     */
     boolean isTooNew(Predicate<GroupEntry> selected) {
         return isListingTooNew
                 || tooNew.stream().map(groups::get).anyMatch(group -> group != null && selected.test(group.entry));
@@ -227,7 +230,10 @@ final class BackupScan {
         return unknownListing;
     }
 
-    /** {@return the time up to which a group or the catalog is complete, given that time for the whole backup} */
+    /**
+     * {@return the time up to which the backup has all commands of a group or the catalog} This is
+     * {@code backupMillis}, the time for the backup as a whole, unless the group lags or its log was cut off.
+     */
     long completeMillis(int id, long backupMillis) {
         Found group = groups.get(id);
         return group != null && group.isCutOff ? group.gapMillis : behind.getOrDefault(id, backupMillis);

@@ -20,8 +20,8 @@ interface BackupWriter {
     /**
      * Writes the backup.
      *
-     * @param file the file behind {@code out}, which may be truncated to start over; null if the stream cannot be
-     *     rewound
+     * @param file the file that {@code out} writes to, which may be truncated to start over; null if the stream cannot
+     *     be rewound
      */
     Taken write(OutputStream out, @Nullable FileChannel file) throws IOException;
 

@@ -41,7 +41,7 @@ final class ClusterProbe {
     /** The maximum extra time that slower members get after the first healthy member has responded. */
     private static final long GRACE_NANOS_MAX = 500_000_000L;
 
-    /** The failure of a member that has responded to a survey without statuses. */
+    /** The failure text for a member that has responded, but has no status because the survey did not request one. */
     static final String NOT_REQUESTED = "the status was not requested";
 
     /** Thrown if all responses came from nodes that do not belong to the expected cluster. */
@@ -225,7 +225,10 @@ final class ClusterProbe {
             return survey;
         }
 
-        /** A single host cannot tell that a group does not exist, because its copy of the catalog may be outdated. */
+        /**
+         * Returns whether a majority of the hosts has responded, and none of them knows the group. One host's response
+         * is not enough, because its copy of the catalog may be outdated.
+         */
         private static boolean isUnknownToMajority(List<Unrouted> redirects) {
             long hosts =
                     redirects.stream().map(Unrouted::reason).distinct().count(); // The reason includes the host id.

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks how far one group has been copied, and how far a quorum has confirmed that its log reaches. The cursor also
- * selects the replica to copy from, and moves on to the next replica after a failure. Owned by one thread.
+ * Tracks how far one group has been copied, and which slot a quorum has confirmed as the end of the group's log. The
+ * cursor also selects the replica to copy from, and moves on to the next replica after a failure. Owned by one thread.
  */
 final class GroupCursor {
     static final long UNCONFIRMED = -1;
@@ -98,7 +98,10 @@ final class GroupCursor {
         return known;
     }
 
-    /** {@return the last copied slot that may hold commands} The slots that a move of the group adds hold none. */
+    /**
+     * {@return the last copied slot that may hold commands} Moving the group adds slots to its log, but those slots
+     * hold no commands.
+     */
     long commandSlot() {
         return commandSlot;
     }

@@ -31,7 +31,7 @@ final class GroupLister {
         return new GroupLister(requests, host).readAfter(0);
     }
 
-    /** {@return the groups, from the first host that passes a read barrier of the catalog} */
+    /** {@return the groups, from the first host that confirms with a read barrier that its catalog is up to date} */
     static GroupListing current(ClusterProbe catalog) throws IOException {
         ClusterSurvey survey = catalog.survey(id -> false, true);
         if (!catalog.isCatalog()) {

@@ -25,9 +25,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a backup of hosts. {@link BackupSource} selects and verifies the files as it does for nodes. Its snapshot is a
- * full backup, and each slot of its log is a batch of entries. The entries are read once to plan the restore, and again
- * to copy the groups.
+ * Reads a backup of hosts. {@link BackupSource} selects and verifies the files as it does for nodes. For hosts, the
+ * "snapshot" in these files is a full backup, and each "slot" of the log is a batch of entries. The entries are read
+ * once to plan the restore, and again to copy the groups.
  */
 final class HostBackupSource implements HostSource {
     /** A group that lags behind a continuous backup by more than this is reported. */
@@ -60,8 +60,8 @@ final class HostBackupSource implements HostSource {
     }
 
     /**
-     * Opens the newest full backup in which no selected group is beyond the limits. Groups are copied one after
-     * another, so a full backup that began before the requested time may still contain later commands.
+     * Opens the newest full backup in which no selected group is past the requested slot or time. Groups are copied one
+     * after another, so a full backup that began before the requested time may still contain later commands.
      */
     static HostBackupSource open(
             Path place, long upToSlot, long upToMillis, @Nullable BackupKeys keys, Predicate<GroupEntry> selected)

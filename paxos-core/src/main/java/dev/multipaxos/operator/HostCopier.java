@@ -97,7 +97,7 @@ final class HostCopier {
     }
 
     private void add(GroupEntry entry, long slot, long completeMillis) {
-        // The cluster id of a group differs from that of any later group with the same name.
+        // Requests carry this group's cluster id, so that a later group with the same name rejects them.
         BootstrapConfig config = GroupFounding.of(entry, founding, BootstrapConfigCodec.clusterId(founding));
         MemberRequests requests =
                 probe.requests().forGroup(entry.name()).forCluster(BootstrapConfigCodec.clusterId(config));
@@ -144,7 +144,10 @@ final class HostCopier {
         copiesLogs = true;
     }
 
-    /** Asks the hosts for their replicas, and requests a confirmation for each group that has none. */
+    /**
+     * Asks the hosts where the logs of their replicas end. For each group whose last slot no quorum has confirmed yet,
+     * requests that confirmation.
+     */
     void poll() throws IOException {
         long millis = System.currentTimeMillis();
         long nanos = System.nanoTime();

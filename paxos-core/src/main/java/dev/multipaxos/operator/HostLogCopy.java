@@ -103,7 +103,7 @@ final class HostLogCopy {
     /** Starts a new log file, so that the files before the backup can be deleted. */
     private BackupWriter beginBackup() throws IOException {
         files.close();
-        behind = null; // The next round writes a batch, so the next backup gets a higher number.
+        behind = null; // Forces the next round to write a batch, so that the next backup gets a higher number.
         // Only a backup that depends on no earlier file may be stale. The copy of the log continues from its current
         // position, so any later backup must reach at least that position.
         return new HostBackupTask(probe, only, options.withStaleAllowed(options.allowsStale() && isStarting), batch);

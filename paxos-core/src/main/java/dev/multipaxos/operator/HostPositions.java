@@ -92,7 +92,7 @@ final class HostPositions {
         collect();
         Map<Integer, List<Replica>> replicas = new HashMap<>();
         latest.forEach((host, positions) -> {
-            // The response to an earlier poll shows where a replica is, but not that the replica is still idle.
+            // A response to an earlier poll gives a replica's position, but does not prove that it is still idle.
             boolean isFresh = asked.containsKey(host) && !pending.containsKey(host);
             String address = Objects.requireNonNull(addresses.get(host));
             for (GroupPosition one : positions) {

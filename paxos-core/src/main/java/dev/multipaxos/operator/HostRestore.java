@@ -143,8 +143,9 @@ final class HostRestore implements RestorePlan {
     }
 
     /**
-     * Writes the groups first and the catalog last. A host refuses to start unless its catalog has the slot that the
-     * origin specifies, so it never starts from an interrupted restore.
+     * Writes the groups first and the catalog last. An interrupted restore therefore leaves the catalog incomplete. The
+     * host detects this and refuses to start, because the origin in its bootstrap configuration specifies the slot that
+     * the catalog must reach.
      */
     @Override
     public void write(Target target, DurableStorage storage) throws IOException {

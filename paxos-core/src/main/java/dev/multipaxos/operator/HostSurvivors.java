@@ -84,7 +84,10 @@ final class HostSurvivors implements HostSource {
         }
     }
 
-    /** {@return whether a host knows another storage under the other host's id} */
+    /**
+     * {@return whether the catalog of {@code host} records a storage id for {@code other} that differs from the actual
+     * storage id of {@code other}}
+     */
     private static boolean disowns(Host host, Host other) {
         HostEntry known = host.catalog().catalog().host(other.source().node());
         return known != null

@@ -99,7 +99,7 @@ record MemberRequests(
 
     /**
      * Tells the new leader of a hosted group that an operator has chosen it, so that its host does not rebalance the
-     * group soon. A host takes a transfer to itself as that notice.
+     * group soon. The notice is sent as a request to the leader to transfer leadership to itself.
      *
      * @param member the address of any member
      * @return the leader. The transfer has succeeded even if the notice is lost, so the future does not fail

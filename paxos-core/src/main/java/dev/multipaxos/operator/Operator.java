@@ -375,7 +375,7 @@ public final class Operator implements AutoCloseable {
     public long backUp(String member, OutputStream out) throws IOException {
         Description described = Waits.await(requests.forGroup(null).describe(member));
         if (BootstrapConfigCodec.decode(described.foundingRecord()).group() == BootstrapConfig.CATALOG) {
-            return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // No host needs to have all groups.
+            return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // One host may lack some groups.
         }
         long begunMillis = System.currentTimeMillis();
         long deadline = System.nanoTime() + requests.timeout().toNanos();

@@ -109,7 +109,7 @@ public final class PlacementChanges {
         List<Integer> ids =
                 survey.members().stream().map(ClusterSurvey.Entry::id).toList();
         if (task == HostTask.MOVE && !ids.contains(number)) {
-            // The host would wait until its call deadline for the new host to join.
+            // Fail now, or the host that runs the move would wait until its deadline for the destination to join.
             throw new PaxosException.NotExecuted("there is no host " + number + "; the hosts are " + ids);
         }
         String address = selectHost(survey, host);
@@ -147,8 +147,8 @@ public final class PlacementChanges {
     }
 
     /**
-     * {@return the address of a responding host that knows the catalog's leader} The avoided host comes last, because a
-     * host stops when it is retired.
+     * {@return the address of a responding host that knows the catalog's leader} The host {@code avoided} is tried
+     * last, because the change may retire that host, which then stops.
      */
     private String selectHost(ClusterSurvey survey, int avoided) throws IOException {
         List<ClusterSurvey.Entry> hosts = survey.members().stream()

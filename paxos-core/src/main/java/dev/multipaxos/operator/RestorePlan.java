@@ -59,7 +59,7 @@ interface RestorePlan extends Closeable {
         return id;
     }
 
-    /** {@return the shortfall of a backup that does not provably reach a requested time} */
+    /** {@return the message for a backup that cannot be shown to have all commands up to the requested time} */
     static String completeOnlyUpTo(long completeMillis, long upToMillis) {
         return "known to be complete only up to " + Instant.ofEpochMilli(completeMillis) + ", not up to "
                 + Instant.ofEpochMilli(upToMillis);

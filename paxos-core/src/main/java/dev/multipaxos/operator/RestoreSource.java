@@ -91,8 +91,9 @@ interface RestoreSource extends Closeable {
     }
 
     /**
-     * Visits exactly the slots up to one that was found earlier. If a backup directory is in use, files may have been
-     * added or deleted since then. Added slots are ignored, and missing slots cause an exception.
+     * Visits the slots up to {@code last}, which an earlier pass over the log has found. If a backup directory is in
+     * use, files may have been added or deleted since then. Added slots are ignored, and missing slots cause an
+     * exception.
      */
     default void logUpTo(long last, Visitor visitor) throws IOException {
         long[] shown = {snapshotSlot()};

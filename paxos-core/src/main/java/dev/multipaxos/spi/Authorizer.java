@@ -45,8 +45,9 @@ public interface Authorizer {
 
     /**
      * Checks whether a client may perform an action on one group of a {@link dev.multipaxos.PaxosHost}. A host calls
-     * this method for commands, queries, watches and operator requests that address a group. It calls {@link
-     * #permits(String, Action)} for requests that address the host or its catalog, and a standalone node always does.
+     * this method for commands, queries, watches and operator requests that address a group. It calls
+     * {@link #permits(String, Action)} for requests that address the host or its catalog, and a standalone node calls
+     * that method for all requests.
      *
      * <p>A client can look up a group if it may propose, read or operate, and a listing contains the groups that the
      * client may operate. A client that may do none of these cannot find out whether the group exists. This method may

@@ -194,7 +194,7 @@ final class NewMember {
                 + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
     }
 
-    /** {@return whether the command line accepts everything that a restoration lacks} */
+    /** {@return whether the command-line options allow the restore despite any missing or inconsistent data} */
     boolean accepts(Restoration restoration) {
         return (allowIncomplete || restoration.shortfall().isEmpty())
                 && (allowInconsistent || restoration.inconsistency().isEmpty());

@@ -34,7 +34,10 @@ final class TransferCommand implements Callable<Integer> {
     private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(10);
     private static final long POLL_MILLIS = 200;
 
-    /** A host starts transfers once a second, so a drain needs longer than a very short timeout to show progress. */
+    /**
+     * The minimum time to wait for a drain to make progress. A host starts transfers only once a second, so a very
+     * short timeout could expire before any progress is visible.
+     */
     private static final Duration PATIENCE_MIN = Duration.ofSeconds(3);
 
     @Parameters(
@@ -162,7 +165,10 @@ final class TransferCommand implements Callable<Integer> {
         return isDone ? 0 : CommandFailed.FAILED;
     }
 
-    /** {@return the host's status once it leads no group, or once the number has not fallen for the given time} */
+    /**
+     * {@return the host's status once it leads no group, or once the number of groups that it leads has not fallen for
+     * the given time}
+     */
     private HostStatus awaitDrained(Operator operator, String address, Duration patience) {
         Executor later = CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS);
         int fewest = Integer.MAX_VALUE;

@@ -232,7 +232,10 @@ final class ClientQueries {
             return true;
         }
 
-        /** Passes the query to a query thread. A watch is registered at the view's slot, so it misses no change. */
+        /**
+         * Passes the query to a query thread. If the query belongs to a watch, the watch is registered at the slot at
+         * which the view is opened. It therefore notices changes that happen while the query runs.
+         */
         private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
             if (isEvaluating) {
                 isOutdated = true;
@@ -258,7 +261,10 @@ final class ClientQueries {
             return isEvaluating;
         }
 
-        /** Returns from a query thread to the apply thread, which repeats or removes the watch. */
+        /**
+         * Continues a watch on the apply thread after a query thread has evaluated it. The watch is evaluated again if
+         * the state has changed in the meantime, and is removed if it has ended.
+         */
         private void continueWatch() {
             if (known == 0) {
                 return;

@@ -75,7 +75,7 @@ public final class ProposalOutcomes {
     boolean ended(CommandReader command, Status status, Bytes answer) {
         if (command.kind() == Command.Kind.OPEN) {
             long asked = session.nonce();
-            if (asked == 0 || command.session() != asked) { // 0 means no request here, but a client may use it
+            if (asked == 0 || command.session() != asked) { // 0 means no pending OPEN, but a client's nonce may be 0
                 return false;
             }
             mailbox.add(new Opened(asked, answer.toByteBuffer().getLong()));

@@ -51,7 +51,10 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
         }
     }
 
-    /** Hashes the files and then lets the engine verify them. In this order, each hash is that of an intact file. */
+    /**
+     * Hashes the files and then lets the engine verify them. Verification comes last, so that it also shows that the
+     * files were intact when they were hashed.
+     */
     private CheckpointManifest scan(List<Integer> checksums, BooleanSupplier isAbandoned) throws IOException {
         List<Item> items = new ArrayList<>();
         for (Path file : Directories.files(layout.files())) {

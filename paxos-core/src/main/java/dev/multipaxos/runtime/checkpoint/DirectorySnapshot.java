@@ -36,7 +36,7 @@ final class DirectorySnapshot {
         extents.put(0L, new Extent(layout.head(), 0, end, crc));
         for (int i = 0; i < checksums.size(); i++) {
             CheckpointManifest.Item file = manifest.files().get(i);
-            // The next file replaces the extent of an empty file, because both have the same start.
+            // An empty file starts at the same offset as the next file, whose entry then replaces it in the map.
             extents.put(end, new Extent(layout.file(file), end, file.bytes(), checksums.get(i)));
             crc = ContentDigest.append(crc, checksums.get(i), file.bytes());
             end += file.bytes();

@@ -43,7 +43,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
     private @Nullable CheckpointManifest manifest; // null while the head is arriving
     private @Nullable IncomingFile file; // null before the first file and after the last
     private @Nullable DirectorySnapshot complete;
-    private long start; // the position of the current file; without a file, the current position
+    private long start; // the offset at which the current file starts, or the current offset if there is no file
     private long parsedBytes; // the size of the head at the last attempt to parse it
     private long fetchedBytes;
 
@@ -110,7 +110,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
             out.write(source, offset, length);
         }
         start += length;
-        // The size of the head is unknown. Parsing it only when it has doubled keeps the total work linear.
+        // The head's size is unknown. To keep the work linear, parse again only when the received bytes have doubled.
         if (start >= Math.min(2 * parsedBytes, id.bytes())) {
             parsedBytes = start;
             SnapshotHead head = parseHead();

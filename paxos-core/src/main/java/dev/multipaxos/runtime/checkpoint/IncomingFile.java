@@ -73,7 +73,10 @@ final class IncomingFile {
         return digest.crc();
     }
 
-    /** A candidate is linked before it is hashed, so that the engine cannot delete it in between. */
+    /**
+     * Tries the next local file that may have the wanted content, or downloads the file if none is left. A local file
+     * is linked before it is hashed, so that its data remains even if the storage engine deletes the original.
+     */
     private void tryNextSource() throws IOException {
         digest = new ContentDigest();
         Directories.delete(target);
@@ -134,7 +137,7 @@ final class IncomingFile {
         } else {
             Files.delete(partial);
             state = State.CORRUPT;
-            if (isResumed) { // A power loss may have damaged the earlier part, so the sender is not to blame yet.
+            if (isResumed) { // Retry from the start: a power loss may have corrupted the part downloaded earlier.
                 tryNextSource();
             }
         }

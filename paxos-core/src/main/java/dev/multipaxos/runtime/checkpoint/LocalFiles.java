@@ -24,7 +24,7 @@ final class LocalFiles {
 
     /** {@return the files that may have the wanted content, with a file of the same name first} */
     List<Path> candidates(CheckpointManifest.Item wanted) {
-        // An empty file may be one that the engine has just begun to write.
+        // Never reuse an empty local file, because the storage engine may have just begun to write it.
         return wanted.bytes() == 0
                 ? List.of()
                 : bySize.getOrDefault(wanted.bytes(), List.of()).stream()

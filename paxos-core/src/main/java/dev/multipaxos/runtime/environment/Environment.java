@@ -50,7 +50,9 @@ public interface Environment {
     /** {@return the threads that run queries on views} */
     Executor queryThreads();
 
-    /** {@return the life cycle that closes the member's state machine; null if that cannot have a store} */
+    /**
+     * {@return the life cycle that closes the member's state machine; null if the state machine cannot have a store}
+     */
     @Nullable
     StoreLifecycle storeLifecycle();
 
@@ -66,7 +68,10 @@ public interface Environment {
      */
     int digestMarks();
 
-    /** {@return a number that differs between members that use the same storage without a restart} */
+    /**
+     * {@return a number that keeps this member's session distinct from the sessions of earlier members} Several members
+     * may use the same storage one after another, without a restart of the process.
+     */
     long sessionSeed();
 
     /** {@return whether the member renews its own session while it has no commands} */

@@ -174,7 +174,10 @@ public final class Applier implements Job {
     /** The maximum number of slots that are executed before progress is published. */
     private static final int PUBLISH_SLOTS = 64;
 
-    /** Replaces a task in its list when it runs, so that its value can be garbage collected. */
+    /**
+     * A placeholder that replaces each task in the list when the task runs, so that the task's value can be garbage
+     * collected.
+     */
     private static final Task DONE = new Other(() -> {});
 
     private static final int SLOT_OVERHEAD_BYTES = 64;

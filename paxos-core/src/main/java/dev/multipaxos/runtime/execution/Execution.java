@@ -387,7 +387,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     private Snapshot snapshot(long slot) {
         Snapshot snapshot = stateMachine.snapshot();
-        // The journal is trimmed up to a snapshot, and a checkpoint does not survive a restart.
+        // The store must have made this slot durable: the journal will be trimmed, and a restart deletes checkpoints.
         if (snapshot instanceof CapturedCheckpoint checkpoint
                 && durable instanceof CheckpointStateMachine
                 && durableSlot() < slot) {

@@ -211,7 +211,7 @@ public final class GroupAssembly {
         snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
         transfers = transfers(wiring, snapshotStore);
         if (settings.stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {
-            // The snapshot file of a restored backup is a second copy as soon as the store has installed it.
+            // Delete the snapshot files that the store already covers, such as the snapshot of a restored backup.
             transfers.discardBefore(machine.durableSlot() + 1);
         }
         reader = new LogReader(

@@ -141,7 +141,8 @@ public final class GroupRuntime<C, R> {
     }
 
     /**
-     * {@return the refusal of a command that the cluster does not accept yet because of its size; null if it does}
+     * {@return the exception for a command that is larger than the cluster accepts so far; null if the size is
+     * accepted}
      *
      * @throws IllegalArgumentException if the command exceeds this member's own limit
      */

@@ -141,7 +141,10 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
-    /** Prevents a witness from taking the place of full replicas, which the groups may depend on. */
+    /**
+     * Throws if this host is configured as a witness although the catalog assigns it full replicas. The groups may
+     * depend on the state of those replicas.
+     */
     void checkRole() {
         if (host.settings().isWitness() && host.catalog().hasFullReplicas(host.self())) {
             throw new IllegalStateException(CatalogMachine.notAWitness(host.self()));
@@ -181,7 +184,10 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
-    /** {@return whether the catalog lacks this host's zone and role, which format 1 has discarded} */
+    /**
+     * {@return whether the upgraded catalog still lacks this host's zone and role} Format 1 does not store them, so the
+     * host must announce them again after the upgrade.
+     */
     private boolean isUndescribed() {
         HostEntry own = host.catalog().host(host.self());
         return host.catalog().isUpgraded() && own != null && own.role() == HostEntry.Role.UNKNOWN;
@@ -234,7 +240,7 @@ final class CatalogDriver implements PooledGroup {
     private void announce() {
         isAnnouncing = true;
         HostSettings own = host.settings();
-        // A witness lists no types, so that a catalog of format 1 places no group on it.
+        // Catalog format 1 ignores roles, so a witness lists no types to keep groups from being placed on it.
         List<String> types = own.isWitness()
                 ? List.of()
                 : own.types().stream().map(GroupType::name).toList();

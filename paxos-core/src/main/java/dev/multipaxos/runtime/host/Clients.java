@@ -319,7 +319,7 @@ final class Clients {
 
     /**
      * Builds the response to a lookup. If the group has failed, the response omits the cause, because the cause may
-     * contain data from the state machine, and a client does not need the permission to read for a lookup.
+     * contain data from the state machine, and even a client without read permission may look up a group.
      */
     private ClientMessage.Located locate(ClientMessage.Locate question) {
         GroupEntry entry = host.catalog().group(question.name());

@@ -98,7 +98,10 @@ final class GroupEnvironment implements Environment {
         return host.writes().queue(writer, written);
     }
 
-    /** A quiescent group reads its clock rarely, so the host detects pauses of the process for all groups. */
+    /**
+     * Creates the group's clock, which relies on the host to detect pauses of the process. A quiescent group reads its
+     * clock too rarely to detect them itself.
+     */
     @Override
     public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
         TimeSource time = host.time();
@@ -138,7 +141,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Renewals would keep the group awake, so they are sent only if the state machine would notice the session's end.
+     * Renewing an idle session would keep the group awake. The session is therefore renewed only if the state machine
+     * handles the end of sessions.
      */
     @Override
     public boolean renewsIdleSession() {

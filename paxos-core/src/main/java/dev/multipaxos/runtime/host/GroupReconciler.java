@@ -170,9 +170,9 @@ final class GroupReconciler {
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
-        // A restored directory has placements before its host has announced itself. They wait for the announcement,
-        // which binds the host id to this directory; otherwise a host could vote, be restored again, and vote without
-        // its promises.
+        // In a restored directory, the catalog assigns replicas to this host before the host has registered its storage
+        // id there. These replicas must not open until the host has registered. Otherwise the host could vote, be
+        // restored again, and then vote without remembering its earlier promises.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
@@ -180,7 +180,10 @@ final class GroupReconciler {
         }
     }
 
-    /** {@return whether a replica lacks its seed, and an up-to-date catalog lists the replica} */
+    /**
+     * {@return whether a replica of a restored group is ready for the upload of its initial data (its seed)} This
+     * requires that an up-to-date catalog lists the replica.
+     */
     boolean awaitsSeed(HostedGroup<?, ?, ?> group) {
         return unseeded.contains(group);
     }
@@ -249,7 +252,10 @@ final class GroupReconciler {
         follow();
     }
 
-    /** A store is deleted after its part of the journal, so that a restart never opens a half-deleted store. */
+    /**
+     * A replica's store is deleted only after the replica's part of the journal has been deleted, so that a restart
+     * never opens a half-deleted store.
+     */
     private void deleteOrphanedStores(Set<Integer> open) {
         Set<Integer> live = liveStores();
         live.addAll(open); // The catalog may have just dropped a group that is still running.

@@ -84,7 +84,7 @@ public final class HostCalls {
                 .thenCompose(count ->
                         ask(() -> new CatalogCommand.Create(type.name(), name, count, reachableHosts(), replicas == 0)))
                 .thenApply(id -> {
-                    GroupEntry entry = catalog.group(id); // A catalog of format 1 does not compare the numbers.
+                    GroupEntry entry = catalog.group(id); // Format 1 does not check an existing group's replica count.
                     if (replicas != 0 && entry != null && !catalog.isUpgraded() && entry.wanted() != replicas) {
                         throw new PaxosException.NotExecuted(CatalogMachine.otherSize(entry, replicas));
                     }
@@ -94,8 +94,8 @@ public final class HostCalls {
 
     /**
      * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with
-     * regard to zones and witnesses. While some hosts run an earlier version, only the first calls after a start are
-     * delayed.
+     * regard to zones and witnesses. The switch cannot happen while some hosts run an earlier version. All calls
+     * therefore share one deadline, so that only the first calls after a start are delayed.
      */
     private CompletableFuture<Boolean> afterFirstUpgrade() {
         if (catalog.isUpgraded()) {
@@ -218,7 +218,10 @@ public final class HostCalls {
                 .thenApply(id -> id != 0));
     }
 
-    /** Waits until a group has stopped moving, and fails if a later request has undone the caller's. */
+    /**
+     * Waits until a group has stopped moving, and fails if a later request has cancelled or replaced the caller's
+     * change.
+     */
     private CompletableFuture<Integer> moved(int id, String name, Predicate<GroupEntry> isAsRequested) {
         Supplier<String> unfinished = () -> "group \"" + name + "\" is still moving: it needs a majority of its former"
                 + " hosts, and all of its new hosts. If a new host is lost, call cancelMove or retire";

@@ -453,7 +453,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** {@return whether the group is steady and makes progress} It then gets an ordinary turn instead of a visit. */
+    /**
+     * {@return whether the group can skip its periodic visit} A group that is making progress on its {@link SlotPath}
+     * runs an ordinary turn here, and skips the visit if it is still on that path afterwards.
+     */
     boolean skipsVisit() {
         RunningGroup run = running;
         if (run == null || !run.isProgressing()) {

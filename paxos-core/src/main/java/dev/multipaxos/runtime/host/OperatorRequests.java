@@ -141,7 +141,8 @@ final class OperatorRequests {
     }
 
     /**
-     * Hosts ask each other for their status to find out whether one of them can be stopped, which is always allowed.
+     * Responds with this host's status. Other hosts need no permission for this request, because they use it to find
+     * out whether a host can be stopped safely.
      */
     private Operated status(Caller caller, long id) {
         String refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
@@ -350,7 +351,10 @@ final class OperatorRequests {
         return open == null ? null : open.node().replica();
     }
 
-    /** The name in the command must be the name for which the caller is authorized. */
+    /**
+     * Decodes the command that creates a restored group. The command must name the same group as the request, because
+     * the caller was authorized only for that name.
+     */
     private static CatalogCommand.Create seededCreate(HostRequest request) throws WireException {
         int nameBytes = Bytes.utf8(request.group()).length();
         if (CatalogCodec.decodeCommand(request.body()) instanceof CatalogCommand.Create create

@@ -45,8 +45,8 @@ final class ProposalWindow {
     private final ArrayDeque<Announcement> announcements = new ArrayDeque<>(); // Ordered by time.
     private final Runnable wakeLoop;
     private final long announceNanos;
-    // Half an election timeout. A place expires at the end of the period after the one in which it was taken, so groups
-    // without a quorum cannot hold all places and stop the other groups.
+    // The length of a period, which is half an election timeout. A place that is taken in one period expires at the end
+    // of the next period. Otherwise groups without a quorum could hold all places and block the other groups.
     private final long periodNanos;
 
     private volatile boolean hasRoom = true;

@@ -73,8 +73,8 @@ final class Quiescence {
         for (Placement other : entry.placements()) {
             learnRole(other);
             if (other.host() != self && peers.get(other.host()).lastStatus().life() != 0) {
-                // The members of a group perform no handshake. They use the handshake of the catalog with the other
-                // host.
+                // The members of a group perform no handshake with each other. They rely on the handshake between the
+                // catalog members of their hosts.
                 node.handshake().borrow(other.member(), catalogNode.assembly().handshake(), other.host());
                 node.gate().reachable(other.member(), isInTouch(other.member()));
             }
@@ -87,7 +87,8 @@ final class Quiescence {
 
     /**
      * Tells the node which members are witnesses, so that it neither transfers leadership to them nor awaits their
-     * digests. A witness can become a full host but not the reverse, so the full role gets the higher boot count.
+     * digests. The node keeps the contact with the highest boot count. A witness can become a full host but not the
+     * reverse, so a witness is given boot count 1 and a full host boot count 2.
      */
     private void learnRole(Placement other) {
         boolean isWitness = catalog.isWitness(other.host());

@@ -26,8 +26,9 @@ final class ReplicaMover {
     private ReplicaMover() {}
 
     /**
-     * {@return what the leader has to report to the catalog; null if there is nothing} Both reports make the hosts
-     * delete replicas, so they are made only when the group's log shows that those replicas are no longer needed.
+     * {@return what the leader has to report to the catalog; null if there is nothing} The report is either
+     * {@code Moved} or {@code Dropped}. Both make the hosts delete replicas, so the leader sends them only when the
+     * group's log shows that those replicas are no longer needed.
      */
     static @Nullable CatalogCommand report(GroupEntry entry, Register register) {
         if (register.isSettled() && lastChange(register) == entry.change().number()) {
@@ -39,7 +40,10 @@ final class ReplicaMover {
                 : new CatalogCommand.Dropped(entry.id(), dropped.member());
     }
 
-    /** {@return a placement that is meant to stay, although a cancelled move has already removed its member} */
+    /**
+     * {@return a placement that the catalog wants to keep, but whose member the group has already removed; null if
+     * there is none} This happens if a move is cancelled too late.
+     */
     private static @Nullable Placement dropped(GroupEntry entry, Register register) {
         return entry.staying().stream()
                 .filter(one -> register.isRemoved(one.member()))

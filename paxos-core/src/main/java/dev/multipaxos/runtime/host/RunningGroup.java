@@ -211,7 +211,7 @@ final class RunningGroup {
             return false;
         }
         afterTurn(true);
-        // Schedule a visit for a leader that does not propose for an election timeout, to resend lost messages.
+        // If a leader proposes nothing for an election timeout, it needs a visit to resend lost messages.
         loop.tickScheduler()
                 .steady(place, replica.isLeader() ? Math.min(visitNanos, loop.electionNanos()) : visitNanos);
         return true;

@@ -155,7 +155,7 @@ final class SlotPath implements ProposalWindow.Group {
         bytes = 0;
         if (replica.top() - evictedAt >= SLOTS_PER_EVICTION && (isAdmitted || !leads())) {
             evictedAt = replica.top();
-            // Evict executed slots now, so that the commit marker that eviction needs shares an fsync with a vote.
+            // Eviction needs a durable commit marker. Evict now, so that the marker shares an fsync with a vote.
             driver.handle(SHED);
         }
         return isAdmitted ? 1 : 0;
@@ -277,8 +277,8 @@ final class SlotPath implements ProposalWindow.Group {
     }
 
     /**
-     * Sends the messages that have waited for the disk. A leader with a slot in flight postpones this, and the counting
-     * of its own vote, until another member's vote arrives, unless the leader is the only member.
+     * Sends the messages that have waited for the disk. A leader with a slot in flight first waits for another member's
+     * vote, and only then sends the messages and counts its own vote. A leader that is the only member does not wait.
      */
     void onWritten() {
         if (leads() && replica.slotsInFlight() > 0 && !hasRemoteVote && members.length > 1) {

@@ -31,7 +31,10 @@ public final class HealthLog {
     /** The health of a host is checked less often, because each check inspects all groups. */
     public static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
 
-    /** A host with one of these problems also has unreachable hosts and leaderless groups, which need no line. */
+    /**
+     * These problems also cause unreachable hosts and leaderless groups. While a host has one of them, those warnings
+     * are not logged separately.
+     */
     private static final Set<NodeHealth.Reason> EXPLAIN_ALL_WARNINGS =
             Set.of(NodeHealth.Reason.AWAITS_FOUNDERS, NodeHealth.Reason.NO_LEADER, NodeHealth.Reason.GROUPS_OPENING);
 

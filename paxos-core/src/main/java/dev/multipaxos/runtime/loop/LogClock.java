@@ -84,7 +84,8 @@ public final class LogClock {
     private @Nullable LongSupplier uncappedMillis; // null unless the clock is read rarely
     private long uncappedAt; // the monotonic time of the last reading, including pauses
     private long pausedMillis; // how much of log time's lag behind the wall clock comes from pauses of this process
-    // No slot after horizonSlot was known at horizonMillis, so such slots cannot have much older timestamps.
+    // At the time horizonMillis, this member knew of no slot after horizonSlot. The timestamps of later slots therefore
+    // cannot be much older than horizonMillis.
     private long horizonSlot = -1;
     private long horizonMillis;
     private long pauses;
@@ -189,7 +190,8 @@ public final class LogClock {
      * is set back to the leader's time.
      *
      * <p>A timestamp also looks old if this member executes its slot late, or reads the clocks long after executing it.
-     * A timestamp is therefore compared with the last time at which its slot was still unknown, not with the present.
+     * A timestamp is therefore compared with the last time at which this member did not yet know of the slot, not with
+     * the current time.
      *
      * @param knownUpTo the last slot that this member knows to exist
      * @param executedUpTo the last slot that it has executed
@@ -214,7 +216,10 @@ public final class LogClock {
         }
     }
 
-    /** Handles a timestamp that is too old for its slot. This clock adopts such timestamps once they persist. */
+    /**
+     * Handles a leader's timestamp that is older than expected for its slot. If the leader's timestamps stay too old,
+     * this clock is set back to the leader's time.
+     */
     private void distrust(long log) {
         if (aheadSince == NEVER || isCatchingUp(log)) { // this may be an old slot that was learned late
             aheadSince = readAt;

@@ -102,7 +102,7 @@ public record BootstrapCheck(
         }
     }
 
-    /** {@return the check for a configuration that is given and not stored} */
+    /** {@return the check for a bootstrap configuration that the caller supplies, instead of one read from storage} */
     public static BootstrapCheck of(BootstrapConfig record) {
         return new BootstrapCheck(record, BootstrapConfigCodec.encode(record), record, record);
     }

@@ -109,8 +109,8 @@ public final class JournalTrim {
      * after {@code position}.
      */
     void stored(long slot, long position) {
-        // A snapshot is useless without the log after it. It is deleted one trim later, because the storage retains
-        // the end of the trimmed log, and because a member may be about to request the snapshot.
+        // A snapshot is useless once the log after it is gone. Delete it only at the following trim, because the
+        // storage retains the end of the trimmed log, and a member may be about to request the snapshot.
         long obsolete = Math.min(slot, trimmedUpTo);
         if (obsolete > 0) {
             discardedUpTo = Math.max(discardedUpTo, obsolete - 1);

@@ -179,7 +179,7 @@ public final class SnapshotJob implements Job {
     /** Stops the thread and abandons the snapshot that is being written. Any thread may call this. */
     public void finish() {
         synchronized (lock) {
-            finished = true; // A waiting state is released by this job's thread, because that runs application code.
+            finished = true; // The job's thread releases any waiting state, because releasing runs application code.
             lock.notifyAll();
         }
     }
@@ -213,7 +213,7 @@ public final class SnapshotJob implements Job {
 
     private boolean isVouchedFor(CapturedState state) {
         if (state.application() instanceof CapturedCheckpoint && store instanceof CheckpointStore) {
-            return true; // A checkpoint is never restored after a restart.
+            return true; // A restart never restores a checkpoint, so it needs no test restore.
         }
         return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
     }

@@ -291,7 +291,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
-        // Hashing a large checkpoint takes long enough for a trim to be due before the first request arrives.
+        // Keep the log after the checkpoint. Hashing is slow, so a trim may be due before any receiver asks for it.
         long afterCheckpoint = checkpoints == null ? Long.MAX_VALUE : checkpoints.neededSlot();
         return Math.min(sender.lowestNeeded(from), afterCheckpoint >= from ? afterCheckpoint : Long.MAX_VALUE);
     }

@@ -75,7 +75,10 @@ public final class QueryRunner {
         return true;
     }
 
-    /** An expired query no longer counts against the request budget, so its view must not wait for a slow query. */
+    /**
+     * Removes and returns the expired queries, so that their views can be closed. These queries no longer count against
+     * the request budget, so their open views could otherwise accumulate while a slow query runs.
+     */
     private synchronized List<Pending<?>> takeExpired() {
         if (waiting.size() < purgeAt) {
             return List.of();

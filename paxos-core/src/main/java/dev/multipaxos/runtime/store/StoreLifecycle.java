@@ -15,7 +15,10 @@ public final class StoreLifecycle {
     private boolean isClosing;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    /** Takes over a state machine, if it is managed. The caller must be a user. */
+    /**
+     * Takes responsibility for closing a state machine, if it is a {@link ManagedStateMachine}. The caller must be
+     * registered as a user.
+     */
     public synchronized void manage(StateMachine<?, ?> candidate) {
         machine = candidate instanceof ManagedStateMachine<?, ?> managed ? managed : null;
     }

@@ -67,8 +67,8 @@ public sealed interface CatalogCommand {
     record Cancel(String name) implements CatalogCommand {}
 
     /**
-     * Reports that a group's log has permanently removed a member. This happens to a placement that is meant to stay if
-     * a move is cancelled too late.
+     * Reports that a group's log has permanently removed a member. The report is needed if a move is cancelled too
+     * late: the catalog wants to keep the old replica, but the group has already removed it.
      */
     record Dropped(int group, int member) implements CatalogCommand {}
 

@@ -47,15 +47,16 @@ public record GroupEntry(
         public static final Seed NONE = new Seed(0, 0);
     }
 
-    /** The number of replicas of a group that was created without a number. */
+    /** The number of replicas that a group gets if the application specifies none. */
     public static final int REPLICAS_DEFAULT = 3;
 
     /** The maximum number of replicas that an application can request. */
     public static final int REPLICAS_MAX = 9;
 
     /**
-     * The value of {@code replicas} for a group of format 1 that may have been created with fewer replicas than the
-     * default only because there were too few hosts.
+     * The value of {@code replicas} if the wanted number is unknown. This applies to a group that was created in format
+     * 1 with fewer replicas than the default. The application may have requested that size, or there may have been too
+     * few hosts.
      */
     public static final int UNSTATED = 0;
 

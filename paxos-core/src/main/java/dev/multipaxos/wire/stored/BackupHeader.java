@@ -116,8 +116,8 @@ public record BackupHeader(
     }
 
     /**
-     * {@return whether the file belongs to a backup of hosts} Such a file contains the entries of many groups, and its
-     * slots number the batches of entries.
+     * {@return whether the file belongs to a backup of hosts} Such a file contains the entries of many groups, and each
+     * of its slot numbers identifies a batch of entries.
      */
     public boolean isOfHosts() {
         return founding.group() == BootstrapConfig.CATALOG;

@@ -383,7 +383,7 @@ final class HostRecovery {
         hosts.forEach(host -> old.put(host, host.segments()));
         long copied = 0;
         for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
-            // Each byte of a log that compaction has copied postpones the next compaction by four bytes.
+            // For each byte that a compaction copied, the journal must grow by four more bytes before the next one.
             copied = Math.max(
                     copied,
                     old.keySet().stream()

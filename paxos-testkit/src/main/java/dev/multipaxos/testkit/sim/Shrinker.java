@@ -21,7 +21,8 @@ final class Shrinker {
     private static final long EVENTS_MAX = 10_000_000; // about a minute
     private static final int ROUNDS_MAX = 4;
 
-    // The cost of a run of hosts, in events of standalone nodes.
+    // The estimated cost of simulating hosts, per run and per simulated millisecond. The unit is one event of a
+    // simulation of standalone nodes.
     private static final long HOST_RUN_EVENTS = 30_000;
     private static final long HOST_MILLISECOND_EVENTS = 10;
 

@@ -173,7 +173,7 @@ public record SimulationConfig(
     /**
      * Simulates groups on hosts instead of one group of standalone nodes. The number of nodes then is the number of
      * initial hosts, and is at least three if its range allows that. One run in four may have any number of groups in
-     * the range. The other runs have one of the six lowest numbers.
+     * the range. The other runs choose among the six lowest numbers of the range.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000

@@ -133,7 +133,10 @@ public final class Catalog {
         version.incrementAndGet();
     }
 
-    /** In format 1, only the information that a snapshot stores is kept, here and for groups. */
+    /**
+     * Adds or replaces a host's entry. While the catalog has format 1, the fields that a snapshot of that format cannot
+     * store are dropped. The same applies to the entries of groups.
+     */
     void put(HostEntry host) {
         boolean wasWitness = isWitness(host.id());
         hosts.put(host.id(), upgraded ? host : host.inFirstFormat());

@@ -216,7 +216,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return Answer.done(known.id());
         } else if (known.replicas() == GroupEntry.UNSTATED
                 && wanted.replicas() == known.founders().size()) {
-            return onResize(known, wanted.replicas(), wanted.heard()); // The assumption of onUpgrade was wrong.
+            return onResize(known, wanted.replicas(), wanted.heard()); // onUpgrade wrongly assumed the default size.
         }
         return Answer.refused(otherSize(known, wanted.replicas()));
     }
@@ -327,8 +327,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * The group's log may already contain the move, and the catalog cannot know. The return to the former hosts is
-     * therefore another change, and the placements of the cancelled move remain until that change is complete.
+     * Cancels a move. The catalog cannot know whether the group's log already contains the move, so it requests another
+     * change, back to the former hosts. The placements of the cancelled move remain until that change is complete.
      */
     private Answer onCancel(GroupEntry group) {
         if (!group.isMoving()) {
@@ -350,7 +350,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(group.id());
     }
 
-    /** A member that has been removed can never return, so its host gets a new placement. */
+    /**
+     * Handles the report that a group has removed a member that the catalog wants to keep. A removed member can never
+     * rejoin, so its host gets a new placement with a new member id.
+     */
     private Answer onDropped(Dropped report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null

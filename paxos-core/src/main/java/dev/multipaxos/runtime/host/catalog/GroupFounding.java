@@ -40,7 +40,10 @@ public final class GroupFounding {
                         .toList());
     }
 
-    /** The catalog's quorums count hosts, because a zone of two hosts could vote only while both are running. */
+    /**
+     * Returns the hosts without their zones, so that the catalog's quorums count hosts instead of zones. With zone
+     * quorums, a zone of two hosts could vote only while both hosts are running.
+     */
     public static Membership catalogMembers(Membership hosts) {
         return Membership.of(hosts.members().stream()
                 .map(host -> new Member(host.id(), host.address()))

@@ -64,7 +64,10 @@ final class PlacementPolicy {
                 .orElse(0);
     }
 
-    /** {@return whether a catalog of format 2 is about to learn more about a reachable host} */
+    /**
+     * {@return whether the catalog has format 2, and a reachable host has yet to register or to report its zone and
+     * role}
+     */
     boolean awaitsHosts() {
         return catalog.isUpgraded() && (unannounced() != 0 || undescribed() != 0);
     }

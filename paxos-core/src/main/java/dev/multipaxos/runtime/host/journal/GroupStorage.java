@@ -207,7 +207,7 @@ public final class GroupStorage implements DurableStorage {
         owner = by;
     }
 
-    /** Allows records to be appended although no node runs. */
+    /** Allows records to be appended while no node is running on this storage. */
     synchronized void openedOffline() {
         isOpening = false;
     }

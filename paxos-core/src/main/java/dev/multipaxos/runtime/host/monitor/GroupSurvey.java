@@ -24,7 +24,10 @@ import java.util.function.Supplier;
 /** Builds the status of a host in one pass over its groups. Used by one thread, for one status. */
 public final class GroupSurvey {
 
-    /** The limit for a missing leader and for a stalled state machine. A node uses the same limit for the latter. */
+    /**
+     * A missing leader or a stalled state machine is reported after this time. A standalone node uses the same limit
+     * for a stalled state machine.
+     */
     private static final long STALL_SECONDS = 5;
 
     private static final long LAG_SECONDS = 10;
@@ -40,7 +43,10 @@ public final class GroupSurvey {
     private static final int NAMES_MAX = 5;
     private static final int EXAMPLE_CHARS_MAX = 300;
 
-    /** The message of a failed store ends with the remedy, which must not be cut off. */
+    /**
+     * The maximum length of a failed store's message. The limit is generous, because the message ends with the remedy,
+     * which must not be cut off.
+     */
     private static final int STORE_FAILURE_CHARS_MAX = 1_000;
 
     private record Ranked(long severity, String name, Supplier<String> description) {}
@@ -109,7 +115,10 @@ public final class GroupSurvey {
         checkReplicas(group);
     }
 
-    /** Checks the groups of the whole cluster, because the hosts of a group cannot report that they are all down. */
+    /**
+     * Finds the groups whose data is only on unreachable hosts. This check covers all groups of the cluster, because
+     * the hosts of such a group cannot report the problem themselves.
+     */
     public void addCatalog(Collection<GroupEntry> all) {
         if (catalog.leader() == 0 || unreachable(catalog.membership().members()) == 0) {
             return;
@@ -253,7 +262,7 @@ public final class GroupSurvey {
         GroupStatus status = group.status();
 
         String text = switch (reason) {
-            // The outer exception quotes the command, which belongs only in the log.
+            // Report the root cause. The outer exception quotes the command, which may only be logged.
             case GROUPS_STOPPED ->
                 PeerText.oneLine(String.valueOf(
                         status.failure() instanceof StoreFailedException ofStore

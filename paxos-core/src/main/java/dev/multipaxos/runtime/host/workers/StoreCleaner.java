@@ -44,7 +44,10 @@ public final class StoreCleaner implements PooledGroup {
         return Collections.unmodifiableSet(foundAtStart);
     }
 
-    /** Deletes a closed store in the background. A host never reuses a number, not even for another type. */
+    /**
+     * Deletes a closed store in the background. The factories of all types are asked to delete it. That is safe because
+     * a host never reuses a store number, not even for another type.
+     */
     public void delete(int store) {
         factories.forEach(
                 factory -> pool.task(this, () -> factory.delete(store)).scheduleNow());

@@ -234,7 +234,10 @@ public final class GroupClient {
         return true;
     }
 
-    /** {@return a mark for {@link #failUpTo} that covers the calls that are queued for the leader now} */
+    /**
+     * {@return a mark that identifies the calls queued for the leader so far} Pass it to {@link #failUpTo} to fail only
+     * those calls.
+     */
     public long mark() {
         return queued;
     }
@@ -279,8 +282,8 @@ public final class GroupClient {
     }
 
     /**
-     * Abandons the session without closing it. Commands that the group never accepted move to the next session. Other
-     * commands are pending only if the group was removed, and they fail.
+     * Abandons the session without closing it. Commands that the group never accepted move to the next session. Any
+     * other pending commands fail. Such commands exist only if the group was removed.
      */
     public void abandonSession() {
         CommandCalls old = commands;

@@ -53,7 +53,10 @@ final class CatalogLocator implements Locator, Route {
     private long locateRequest;
     private int tried;
 
-    /** Covers the calls that preceded the locate request. The response may be outdated for later calls. */
+    /**
+     * Marks the calls that were queued before the locate request was sent. The response may be outdated for later
+     * calls.
+     */
     private long locateMark;
 
     // Counted since the last successful response: the backoff pauses, and the hosts that were abandoned after a

@@ -39,7 +39,8 @@ final class NearestHostRoute implements Route {
     private final Set<Integer> leftOut = new TreeSet<>();
     private List<Integer> hosts = List.of();
 
-    // The host that has all reads in flight, and the request id of the current race. Each is 0 if there is none.
+    // The host to which all reads in flight were sent, and the request id of the current race. Each is 0 if there is
+    // none.
     private int host;
     private long raceNumber;
 
@@ -179,7 +180,7 @@ final class NearestHostRoute implements Route {
         }
         reads().onResult(result);
         long now = connector.nanoTime();
-        // A watch stays on a host that works. The winner of a race may be cut off from the other replicas.
+        // Leave a watch on its working host, because the race's winner may be cut off from the other replicas.
         if (isServed && !read.isWatch() && now - racedNanos > RACE_EVERY_NANOS) {
             endRace();
             race(now);
