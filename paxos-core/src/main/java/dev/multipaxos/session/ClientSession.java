@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * of fixed size, because members reject commands that are further ahead. After a session is lost, a new session may be
  * opened, and numbering restarts.
  *
- * <p>This class contains only the logic that its two users share. A member ({@code PendingProposals}) learns the
- * outcome of a command from its own log, on the apply thread. The member cannot know whether a request is waiting in
- * the leader's queue, so it retries a session request with increasing backoff. A remote client ({@code CommandCalls})
- * has one thread and one connection, and that connection notifies the client of each rejected frame.
+ * <p>Members and remote clients both use this class, which contains only their shared logic. They differ in how they
+ * learn what happened to a command. A member ({@code PendingProposals}) learns the outcome of a command from its own
+ * log, on the apply thread. The member cannot know whether a request is waiting in the leader's queue, so it retries a
+ * session request with increasing backoff. A remote client ({@code CommandCalls}) has one thread and one connection,
+ * and that connection notifies the client of each rejected frame.
  *
  * <p>An instance is owned by one thread, but other threads may call the methods whose documentation allows it. The
  * thread that removes a call must complete that call.

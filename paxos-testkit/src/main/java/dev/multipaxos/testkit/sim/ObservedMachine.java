@@ -194,8 +194,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
     }
 
     /**
-     * {@return whether the applied log is known to have opened a session, judging only by the commands that this
-     * incarnation has executed}
+     * {@return whether the commands executed in this incarnation show that a session was opened}
      */
     boolean hasOpenedSession() {
         return openedSession;

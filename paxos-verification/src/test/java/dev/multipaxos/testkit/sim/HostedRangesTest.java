@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Simulates ranges on complete hosts. {@code -Dhosted.seeds} sets the number of seeds, and {@code -Dhosted.first} sets
- * the first seed.
+ * Runs range transactions on simulated hosts. {@code -Dhosted.seeds} sets the number of seeds, and {@code
+ * -Dhosted.first} sets the first seed.
  */
 class HostedRangesTest {
 
