@@ -74,8 +74,10 @@
     <test.excludes>**/*$*, PlantedBugsTest, DeterminismTest, ExitTest, ${searches}</test.excludes>
     <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->
     <test.leaks>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</test.leaks>
+    <!-- Huge pages save page faults, which are expensive in virtual machines. Only Linux has this option. -->
+    <test.heap>-Xmx1g -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.heap>
     <!-- Most tests end before the optimizing compiler pays for its work. -->
-    <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.leaks}</test.jvm>
+    <test.jvm>${test.heap} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.leaks}</test.jvm>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
     <examples.processes>**/HelloCounterIT.java</examples.processes>
@@ -353,7 +355,7 @@
               </goals>
               <configuration>
                 <forkCount>2</forkCount>
-                <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC ${test.leaks} ${test.reads}</argLine>
+                <argLine>@{argLine} ${test.heap} ${test.leaks} ${test.reads}</argLine>
                 <includes>
                   <include>${searches}</include>
                 </includes>
@@ -654,6 +656,10 @@
                 <goals>
                   <goal>clean</goal>
                 </goals>
+                <configuration>
+                  <!-- A build that compiles nothing would otherwise package empty jars. -->
+                  <skip>${maven.main.skip}</skip>
+                </configuration>
               </execution>
             </executions>
           </plugin>

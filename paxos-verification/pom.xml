@@ -82,7 +82,7 @@
             </goals>
             <configuration>
               <forkCount>1</forkCount>
-              <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
+              <argLine>@{argLine} ${test.heap} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
               <includes>
                 <include>**/PlantedBugsTest.java</include>
               </includes>
