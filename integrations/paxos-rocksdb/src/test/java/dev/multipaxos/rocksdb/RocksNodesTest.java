@@ -75,7 +75,20 @@ class RocksNodesTest {
     }
 
     private PaxosNode<String, String> start(int id, int size) {
-        tables.put(id, new Table(RocksStore.at(store(id))));
+        return start(id, size, RocksStore.at(store(id)));
+    }
+
+    /** A compaction could leave an unused copy of the rows on disk, or find a corruption before the test reads it. */
+    private PaxosNode<String, String> startWithoutCompaction(int id) {
+        return start(
+                id,
+                3,
+                RocksStore.at(store(id))
+                        .withFamilyOptions((family, options) -> options.setDisableAutoCompactions(true)));
+    }
+
+    private PaxosNode<String, String> start(int id, int size, RocksStore store) {
+        tables.put(id, new Table(store));
         nodes.put(
                 id,
                 PaxosNode.builder(table(id), Codec.utf8(), Codec.utf8())
@@ -107,20 +120,25 @@ class RocksNodesTest {
 
     @Test
     void a_corrupt_member_stops_and_the_remedy_in_its_message_rebuilds_it() throws IOException {
-        Cluster.awaitFounded(start(1, 3), start(2, 3), start(3, 3));
+        Cluster.awaitFounded(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
         node(1).propose("fill 0 500").join();
         passLog(node(1), tables.values());
-        node(3).close();
+        close(); // If node 3 lagged, a running member would send it a snapshot that replaces the corrupt file.
         Table.corrupt(store(3), ".sst");
-        start(3, 3);
+        startWithoutCompaction(3);
 
-        assertThatThrownBy(() -> summary(3)).hasCauseInstanceOf(PaxosException.NodeStopped.class);
+        assertThatThrownBy(() -> node(3).reader(Table.class)
+                        .readView(Consistency.LOCAL, Table::view, Table::summary)
+                        .join())
+                .hasCauseInstanceOf(PaxosException.NodeStopped.class);
         assertThat(node(3).status().failure())
                 .isInstanceOf(StoreFailedException.class)
                 .hasMessageContaining("is corrupt");
 
         node(3).close();
         Directories.delete(store(3));
+        start(1, 3);
+        start(2, 3);
         start(3, 3);
         assertThat(summary(3)).startsWith("500:").isEqualTo(summary(1));
         assertThat(store(3).resolve("db-0")).doesNotExist();

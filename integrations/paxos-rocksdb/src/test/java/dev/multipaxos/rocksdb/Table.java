@@ -115,10 +115,11 @@ class Table extends RocksStateMachine<String, String> {
         endSlot();
     }
 
-    /** Flips a bit in the middle of the largest file with a suffix. */
+    /** Flips a bit in the middle of the largest file with a suffix. Files of snapshot transfers are ignored. */
     static void corrupt(Path directory, String suffix) throws IOException {
         Path largest = Directories.files(directory).stream()
                 .filter(file -> file.toString().endsWith(suffix))
+                .filter(file -> String.valueOf(file.getName(file.getNameCount() - 2)).startsWith("db-"))
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
                 .orElseThrow();
         try (RandomAccessFile file = new RandomAccessFile(largest.toFile(), "rw")) {
