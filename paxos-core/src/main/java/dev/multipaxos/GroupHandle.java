@@ -34,7 +34,8 @@ public interface GroupHandle<C, R> {
 
     /**
      * Proposes a command. The command is resent when necessary, but is executed at most once. Concurrent commands may
-     * be executed in any order. To order two commands, wait for the result of the first.
+     * be executed in any order. To order two commands, wait for the result of the first, or implement {@link
+     * OrderedStateMachine}.
      *
      * @param command the command, which must not be modified until the call completes
      * @param deadline the timeout of the call

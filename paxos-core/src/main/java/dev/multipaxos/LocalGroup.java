@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Calls a group through its replica in this process. {@link PaxosNode} implements this interface for a standalone
@@ -74,4 +75,16 @@ public interface LocalGroup<C, R> extends GroupHandle<C, R> {
      * @throws IllegalArgumentException if the count is out of range
      */
     CompletableFuture<List<LogSlot>> lastSlots(int count);
+
+    /**
+     * Calls {@code work} once for each term in which this member leads, including the current term. The call is made on
+     * a callback thread, after this member has applied all commands that were chosen before the term.
+     *
+     * @param work starts the work, and arranges for it to stop when {@link LeaderTerm#ended} completes
+     * @return the registration. It ends when it is closed, when {@code work} throws, or when this replica stops or
+     *     moves to another host. {@link Watch#ended} reports the reason
+     */
+    default Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement whileLeading");
+    }
 }

@@ -71,6 +71,8 @@ public abstract sealed class PaxosException extends RuntimeException {
      * The command was rejected for one of three reasons: a member cannot decode it, it is too large, or too many
      * earlier commands of the same client session were still pending. In the last case, the command reached the log but
      * was skipped. The message gives the reason. A retry helps only in the last case.
+     *
+     * <p>An {@link AdmittingStateMachine} and a {@link LeaderTerm} that has ended also refuse commands this way.
      */
     public static final class NotExecuted extends PaxosException {
         private static final long serialVersionUID = 1;

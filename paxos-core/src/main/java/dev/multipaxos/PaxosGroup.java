@@ -1,5 +1,6 @@
 package dev.multipaxos;
 
+import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.store.ViewQuery;
@@ -208,6 +209,20 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     @Override
     public CompletableFuture<Long> snapshot() {
         return call(callDeadline, (open, left) -> open.node().snapshot());
+    }
+
+    @Override
+    public Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
+        LeaderWork<C, R> registration = new LeaderWork<>(work, callDeadline);
+        // The wait for the group to open has the longest deadline, because the other hosts may start much later.
+        CompletableFuture<Watch> attached = call(
+                Duration.ofDays(1),
+                (open, left) -> CompletableFuture.completedFuture(registration.attach(open.node())));
+        CompletableFuture<Watch> unused = attached.exceptionally(failure -> {
+            registration.fail(failure);
+            return registration;
+        });
+        return registration;
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.multipaxos;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.node.NodeRuntime;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -96,7 +98,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
     /**
      * Proposes a command. Any member accepts commands. The node resends the command when necessary, but the command is
-     * applied at most once. Concurrent commands may be applied in any order.
+     * applied at most once. Concurrent commands may be applied in any order, except by an {@link OrderedStateMachine}.
      *
      * @param command the command
      * @param deadline the timeout of the call
@@ -206,6 +208,11 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     @Override
     public CompletableFuture<Long> snapshot() {
         return member.snapshot();
+    }
+
+    @Override
+    public Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
+        return new LeaderWork<C, R>(work, callDeadline).attach(member);
     }
 
     /**

@@ -31,4 +31,9 @@ public record Command(Kind kind, long session, long sequence, long acknowledgedB
          */
         RAISE
     }
+
+    /** {@return this command with another payload} */
+    public Command withPayload(Bytes replacement) {
+        return new Command(kind, session, sequence, acknowledgedBelow, replacement);
+    }
 }

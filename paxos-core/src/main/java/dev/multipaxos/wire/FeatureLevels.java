@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     adds {@link dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads. Level 5 adds timers and
  *     session-end events for a state machine. Level 6 adds {@link ControlMessage.CopyDigest}. Level 7 adds the {@link
  *     StoreBinding}, which is verified at startup. Level 8 adds {@link ControlMessage.ServiceRequest}. Level 9
- *     adds the second format of the hosts' catalog, and operator requests that name a group
+ *     adds the second format of the hosts' catalog, and operator requests that name a group. Level 10 executes the
+ *     commands of a session in order
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes) {
 
     /** The feature level of this version of the library. */
-    public static final int KNOWN = 9;
+    public static final int KNOWN = 10;
 
     /** The levels that every version supports. */
     public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);
@@ -58,6 +59,9 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
 
     /** Required of hosts for resizing groups, zone-aware placement, witnesses and requests that name a group. */
     public static final FeatureLevels HOSTS = new FeatureLevels(9, 0, 0, 0);
+
+    /** From this level on, the commands of a session are executed in the order of their sequence numbers. */
+    public static final FeatureLevels ORDER = new FeatureLevels(10, 0, 0, 0);
 
     private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
 

@@ -39,6 +39,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /** One group with three replicas, real files and local sockets, which is called in one of the four possible ways. */
 final class CalledGroup implements AutoCloseable {
@@ -57,7 +58,7 @@ final class CalledGroup implements AutoCloseable {
     }
 
     /** Counts its commands. The query {@code fail} throws, and every other query returns the count. */
-    static final class Tally implements StateMachine<String, Long> {
+    static class Tally implements StateMachine<String, Long> {
         private long count;
 
         @Override
@@ -126,19 +127,26 @@ final class CalledGroup implements AutoCloseable {
         }
         return text;
     });
-    private static final GroupType<Tally, String, Long> TALLY =
-            GroupType.of("tally", name -> new Tally(), COMMANDS, Codec.int64());
+
     private static final Limits LIMITS =
             Limits.defaults().withValueBytes(VALUE_BYTES).withPendingCalls(PENDING_CALLS);
     private static final Timing TIMING = Timing.defaults().withCallDeadline(LONG);
 
     private final Way way;
+    private final Supplier<Tally> machines;
+    private final GroupType<Tally, String, Long> type;
     private final Path directory;
     private final List<String> addresses = Ports.freeAddresses(3);
     private final Map<Integer, Running> running = new TreeMap<>();
     private Runnable create = () -> {};
 
     CalledGroup(Way way, Path directory) {
+        this(way, directory, Tally::new);
+    }
+
+    CalledGroup(Way way, Path directory, Supplier<Tally> machines) {
+        this.machines = machines;
+        this.type = GroupType.of("tally", name -> machines.get(), COMMANDS, Codec.int64());
         this.way = way;
         this.directory = directory;
         MEMBERS.forEach(this::start);
@@ -150,7 +158,7 @@ final class CalledGroup implements AutoCloseable {
         Membership members = Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
         FileStorage storage = FileStorage.at(directory.resolve("member-" + id)).withSegmentBytes(Hosts.SEGMENT_BYTES);
         if (way == Way.PAXOS_NODE || way == Way.PAXOS_CLIENT) {
-            PaxosNode<String, Long> node = PaxosNode.builder(new Tally(), COMMANDS, Codec.int64())
+            PaxosNode<String, Long> node = PaxosNode.builder(machines.get(), COMMANDS, Codec.int64())
                     .member(id, members)
                     .storage(storage)
                     .transport(NettyTransport.tcp())
@@ -160,15 +168,15 @@ final class CalledGroup implements AutoCloseable {
             running.put(id, new Running(node, () -> node.status().leader(), node::close));
         } else {
             PaxosHost host = PaxosHost.builder()
-                    .types(TALLY)
+                    .types(type)
                     .member(id, members)
                     .storage(storage)
                     .transport(NettyTransport.tcp())
                     .limits(LIMITS)
                     .timing(TIMING)
                     .start();
-            var group = host.group(TALLY, "tally");
-            create = () -> host.create(TALLY, "tally", 3).join();
+            var group = host.group(type, "tally");
+            create = () -> host.create(type, "tally", 3).join();
             running.put(
                     id,
                     new Running(

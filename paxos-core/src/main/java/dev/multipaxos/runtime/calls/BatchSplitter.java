@@ -46,6 +46,11 @@ record BatchSplitter(List<Piece> pieces, int count, List<Refused> refused, List<
         /** {@return the reason for rejecting a command; null if it is accepted} */
         @Nullable
         String problem(CommandReader command);
+
+        /** {@return the new payload of the command that was just accepted; null if the command is unchanged} */
+        default @Nullable Bytes replacement() {
+            return null;
+        }
     }
 
     /**
@@ -111,11 +116,20 @@ record BatchSplitter(List<Piece> pieces, int count, List<Refused> refused, List<
                 refused.add(new Refused(command.session(), command.sequence(), problem));
                 return;
             }
-            if (to > from && to - from + bytes > pieceBytesMax) {
+            Bytes replacement = validator.replacement();
+            if (replacement == null) {
+                if (to > from && to - from + bytes > pieceBytesMax) {
+                    cut();
+                }
+                to += bytes;
+                count++;
+            } else {
                 cut();
+                to += bytes;
+                from = to;
+                pieces.add(new Piece(Commands.encode(List.of(command.command().withPayload(replacement))), 1));
+                total++;
             }
-            to += bytes;
-            count++;
             if (command.session() != lastSession || sessions.isEmpty()) {
                 lastSession = command.session();
                 sessions.add(lastSession);

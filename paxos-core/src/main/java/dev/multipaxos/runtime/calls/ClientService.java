@@ -53,6 +53,7 @@ public final class ClientService {
     private final Applier apply;
     private final ClientOutcomes outcomes; // owned by the apply thread
     private final CommandCheck check;
+    private final CommandAdmission<?> admission;
     private final RequestBudget requestBudget;
     private final Map<Long, Client> clients = new HashMap<>();
     private String diskFull = ""; // why commands are rejected; empty if they are accepted
@@ -71,6 +72,7 @@ public final class ClientService {
             Applier apply,
             ClientOutcomes outcomes,
             CommandCheck check,
+            CommandAdmission<?> admission,
             RequestBudget requestBudget,
             IntSupplier valueBytesMax,
             IntSupplier leader) {}
@@ -95,6 +97,7 @@ public final class ClientService {
         this.apply = parts.apply();
         this.outcomes = parts.outcomes();
         this.check = parts.check();
+        this.admission = parts.admission();
         this.requestBudget = parts.requestBudget();
         this.publishedInstanceId = execution.identity().instanceId();
     }
@@ -208,14 +211,14 @@ public final class ClientService {
         client.waitingBytes += bytes;
         long id = submit.id();
         int count = commands.count();
-        if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode()) {
+        if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode() && !admission.isEnabled()) {
             enter(client, id, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
             return;
         }
         check.add(
                 commands,
                 batchBytes,
-                commandValidator,
+                admission.forClient(client.caller.name(), commandValidator),
                 (pieces, leads, known) -> enter(client, id, count, bytes, pieces, leads, known));
     }
 

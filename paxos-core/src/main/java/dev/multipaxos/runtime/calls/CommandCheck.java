@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.CommandReader;
 import java.util.ArrayDeque;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +113,14 @@ public final class CommandCheck implements Job {
         queue.add(() -> {
             String why = refusal.get();
             return (leading, leader) -> receiver.onAnswer(why, leading, leader);
+        });
+    }
+
+    /** Queues a task that must not throw. Its result is passed to the receiver on the event loop. */
+    <T> void run(Supplier<T> task, Consumer<T> receiver) {
+        queue.add(() -> {
+            T result = task.get();
+            return (leading, leader) -> receiver.accept(result);
         });
     }
 

@@ -34,6 +34,7 @@ public final class Forwarder {
     private final Batcher batcher;
     private final RequestBudget requestBudget;
     private final CommandCheck check;
+    private final CommandAdmission<?> admission;
     private final Execution<?, ?> execution;
     private final List<Command> commands = new ArrayList<>();
     private final List<@Nullable ProposeCall<?>> calls = new ArrayList<>(); // parallel to commands
@@ -46,6 +47,7 @@ public final class Forwarder {
             Batcher batcher,
             RequestBudget requestBudget,
             CommandCheck check,
+            CommandAdmission<?> admission,
             Execution<?, ?> execution) {}
 
     /**
@@ -59,6 +61,7 @@ public final class Forwarder {
         this.batcher = parts.batcher();
         this.requestBudget = parts.requestBudget();
         this.check = parts.check();
+        this.admission = parts.admission();
         this.execution = parts.execution();
         this.lastId = firstId;
     }
@@ -124,10 +127,10 @@ public final class Forwarder {
             requestBudget.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
             enter(from, id, pieces, leads, known);
         };
-        if (execution.hasFastDecode()) {
+        if (execution.hasFastDecode() && !admission.isEnabled()) {
             receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
         } else {
-            check.add(commands, frameBytes, this::problem, receiver);
+            check.add(commands, frameBytes, admission.forMember(from, this::problem), receiver);
         }
     }
 

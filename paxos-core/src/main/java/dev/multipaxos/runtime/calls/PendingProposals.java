@@ -53,6 +53,9 @@ public final class PendingProposals {
     private int openings; // the number of OPEN commands sent to the current leader
     private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
     private final long begun;
+    private long term; // the token of the term in which this node leads; 0 if it does not lead
+    private long firstDeferred; // the lowest sequence number that reached the log before its predecessor; 0 if none
+    private long resentFrom; // the floor at which deferred commands were last resent
     private boolean lapses; // an idle session is abandoned instead of kept alive
 
     /**
@@ -83,7 +86,7 @@ public final class PendingProposals {
 
     /** {@return whether any call is still waiting to be sent to a leader} */
     public boolean hasUnsent() {
-        return !unnumbered.isEmpty() || !unsent.isEmpty();
+        return !unnumbered.isEmpty() || !unsent.isEmpty() || firstDeferred != 0;
     }
 
     /** {@return a lower bound on the time until a call reaches its deadline, in nanoseconds} */
@@ -108,6 +111,10 @@ public final class PendingProposals {
     }
 
     public void add(ProposeCall<?> call) {
+        if (!call.isAllowedIn(term)) {
+            call.withdraw(ProposeCall.TERM_ENDED);
+            return;
+        }
         unnumbered.add(call);
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
     }
@@ -124,6 +131,7 @@ public final class PendingProposals {
         if (!session.isOpen()) {
             openSession(target, nowNanos);
         }
+        resendDeferred();
         number();
         if (!target.exists()) {
             return;
@@ -169,6 +177,48 @@ public final class PendingProposals {
         }
     }
 
+    /**
+     * Records that a command was not executed because it reached the log before its predecessor.
+     *
+     * @param sentFloor the floor that the command carried, which shows whether the command has since been resent
+     */
+    void onDeferred(long inSession, long sequence, long sentFloor) {
+        if (inSession == session.id() && sentFloor >= resentFrom) {
+            firstDeferred = firstDeferred == 0 ? sequence : Math.min(firstDeferred, sequence);
+        }
+    }
+
+    /** Resends all commands once the calls before the first deferred command have ended. */
+    private void resendDeferred() {
+        if (firstDeferred != 0 && session.floor() >= firstDeferred) {
+            firstDeferred = 0;
+            resentFrom = session.floor();
+            leaderChanged();
+        }
+    }
+
+    /** Fails the calls of earlier terms. The token is that of the current term, or 0 if this node does not lead. */
+    public void termChanged(long token) {
+        term = token;
+        for (ProposeCall<?> waiting : unnumbered) {
+            if (!waiting.isAllowedIn(token)) {
+                waiting.withdraw(ProposeCall.TERM_ENDED);
+            }
+        }
+        session.forEach(numbered -> {
+            if (!numbered.isAllowedIn(token)) {
+                withdraw(numbered, ProposeCall.TERM_ENDED);
+            }
+        });
+    }
+
+    /** Fails a call that has a sequence number, unless it has ended. */
+    void withdraw(ProposeCall<?> call, String why) {
+        if (session.take(call)) {
+            call.withdraw(why);
+        }
+    }
+
     /** Records that the session was opened. */
     public void onOpened(long asked, long opened) {
         if (session.opened(asked, opened)) {
@@ -179,6 +229,8 @@ public final class PendingProposals {
     /** Handles the expiry of the session: its pending calls fail, and later calls use a new session. */
     void onLost(long lost) {
         if (lost == session.id()) {
+            firstDeferred = 0;
+            resentFrom = 0;
             session.lost(ProposeCall::expireSession);
             unsent.clear();
         }

@@ -25,6 +25,14 @@ public final class ProposalOutcomes {
         }
     }
 
+    /** Reports that a command reached the log before its predecessor, and must be resent. */
+    private record Deferred(long session, long sequence, long sentFloor) implements LoopEvent<CallEvents> {
+        @Override
+        public void deliverTo(CallEvents loop) {
+            loop.proposals().onDeferred(session, sequence, sentFloor);
+        }
+    }
+
     /** Reports that the session has expired. */
     private record Lost(long session) implements LoopEvent<CallEvents> {
         @Override
@@ -84,6 +92,10 @@ public final class ProposalOutcomes {
         long own = session.id();
         if (own == 0 || command.session() != own) {
             return false;
+        }
+        if (status == Status.UNKNOWN) {
+            mailbox.add(new Deferred(own, command.sequence(), command.acknowledgedBelow()));
+            return true;
         }
         if (command.kind() == Command.Kind.APPLY) {
             ProposeCall<?> call = session.find(command.sequence());

@@ -32,9 +32,13 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         AWAY
     }
 
+    /** The reason for refusing a command whose term is over. */
+    public static final String TERM_ENDED = "the leader term in which it was proposed has ended";
+
     private final Bytes payload;
     private final Codec<R> answers;
     private final @Nullable Bookmark bookmark;
+    private long term; // the token of the only term in which the command may be submitted; 0 for any term
     private long session;
     private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
@@ -73,6 +77,24 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         this.payload = payload;
         this.answers = answers;
         this.bookmark = bookmark;
+    }
+
+    /** Restricts the command to one term. This method must be invoked before other threads can see this call. */
+    public void restrictToTerm(long token) {
+        term = token;
+    }
+
+    boolean isAllowedIn(long currentTerm) {
+        return term == 0 || term == currentTerm;
+    }
+
+    /** Fails the call because its command will not be submitted again. An earlier submission may still be executed. */
+    void withdraw(String why) {
+        fail(
+                submissions > 0
+                        ? new PaxosException.OutcomeUnknown(
+                                "the command may be executed, but is not sent again: " + why)
+                        : new PaxosException.NotExecuted("the command was refused: " + why));
     }
 
     Bytes payload() {

@@ -92,4 +92,9 @@ public interface Environment {
 
     /** Starts {@link dev.multipaxos.PaxosNode#finishKeyRotation} for an operator. */
     CompletableFuture<?> finishKeyRotation(Duration deadline);
+
+    /** {@return whether the member belongs to a group of a host} */
+    default boolean isHosted() {
+        return false;
+    }
 }

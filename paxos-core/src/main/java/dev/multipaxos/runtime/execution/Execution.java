@@ -6,6 +6,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
@@ -156,6 +157,18 @@ public final class Execution<C, R> implements SlotExecution {
         return durable != null;
     }
 
+    /** {@return whether the state machine, or any state machine that it wraps, has the given type} */
+    public boolean hasMachineOf(Class<?> type) {
+        StateMachine<?, ?> layer = stateMachine;
+        boolean wasInterrupted = InterruptFlag.clear();
+        while (!type.isInstance(layer) && layer instanceof StateMachineWrapper wrapper) {
+            layer = wrapper.wrapped();
+            InterruptFlag.clear();
+        }
+        InterruptFlag.restore(wasInterrupted);
+        return type.isInstance(layer);
+    }
+
     /** {@return whether this node is a witness, which keeps only the log} */
     public boolean isWitness() {
         return stateMachine.wrapped() instanceof Stateless;
@@ -260,6 +273,12 @@ public final class Execution<C, R> implements SlotExecution {
             case APPLY -> {
                 switch (sessions.judge(command.session(), command.sequence(), command.acknowledgedBelow())) {
                     case EXECUTE -> {
+                        if (levels.now().level() >= FeatureLevels.ORDER.level()
+                                && sessions.awaitsPredecessor(command.session(), command.sequence())) {
+                            // Clients of all versions resend a command after this status.
+                            resultSink.ended(command, Status.UNKNOWN, Bytes.EMPTY);
+                            return;
+                        }
                         Bytes answer = apply(at, command);
                         if (digestAccumulator != null) {
                             digestAccumulator.answered(at.slot(), command.session(), command.sequence(), answer);

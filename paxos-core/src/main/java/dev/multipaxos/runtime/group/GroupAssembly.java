@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.group;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Register;
@@ -12,9 +13,11 @@ import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.CallOutcomes;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.CommandAdmission;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.LocalAdmission;
 import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
@@ -113,6 +116,7 @@ public final class GroupAssembly {
     private final PendingProposals proposals;
     private final ClientOutcomes outcomes;
     private final CommandCheck check;
+    private final CommandAdmission<?> admission;
     private final Applier apply;
 
     // snapshots and catch-up
@@ -197,6 +201,7 @@ public final class GroupAssembly {
         }
         outcomes = new ClientOutcomes(gatheredBytesMax(), answerBytesMax(), mailbox);
         check = new CommandCheck(mailbox);
+        admission = new CommandAdmission<>(settings, execution, environment.isHosted(), this::valueBytesMax);
         SnapshotStore snapshotStore = snapshotStore();
         enableViews();
         apply = new Applier(
@@ -236,7 +241,7 @@ public final class GroupAssembly {
         Forwarder forwarder = new Forwarder(
                 node,
                 batchBytes,
-                new Forwarder.Parts(outbox, batcher, requestBudget, check, execution),
+                new Forwarder.Parts(outbox, batcher, requestBudget, check, admission, execution),
                 identity.firstNumber());
         ClientService clients = clients(batcher);
         snapshots = snapshots(recoveredState);
@@ -250,6 +255,12 @@ public final class GroupAssembly {
                         replica,
                         batcher,
                         forwarder,
+                        new LocalAdmission(
+                                admission,
+                                check,
+                                batcher,
+                                proposals,
+                                settings.limits().pendingBytes()),
                         proposals,
                         reads,
                         leaderCalls,
@@ -556,6 +567,7 @@ public final class GroupAssembly {
                         apply,
                         outcomes,
                         check,
+                        admission,
                         requestBudget,
                         this::valueBytesMax,
                         leaderCalls::leader));
@@ -594,6 +606,9 @@ public final class GroupAssembly {
                 gate::connected);
         if (execution.hasService()) {
             upgrade.wantServices();
+        }
+        if (execution.hasMachineOf(OrderedStateMachine.class)) {
+            upgrade.wantOrder();
         }
         return upgrade;
     }

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.Members;
@@ -31,6 +32,7 @@ import dev.multipaxos.runtime.calls.WatchCall;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.TermTracker;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
@@ -118,6 +120,11 @@ public final class GroupRuntime<C, R> {
      * @param bookmark the bookmark to advance to the command's slot; may be null
      */
     public CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark) {
+        return propose(command, deadline, bookmark, 0);
+    }
+
+    /** Proposes a command only during the term with the given token, or under any leader if {@code term} is 0. */
+    CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark, long term) {
         long deadlineNanos = deadline(deadline);
         Bytes payload = commands.encode(command);
         if (payload.length() > acceptedBytes) {
@@ -135,6 +142,7 @@ public final class GroupRuntime<C, R> {
             return refused(overloaded());
         }
         ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, answers, deadlineNanos, bookmark);
+        call.restrictToTerm(term);
         call.useCallbacks(callbacks);
         call.measureBy(meters);
         return refuseUnless(mailbox.addProposal(call), call);
@@ -201,6 +209,29 @@ public final class GroupRuntime<C, R> {
             return refused(overloaded());
         }
         return enqueue(new LeaderCall<>(requestBudget, payload, settings.answers(), deadline(deadline)));
+    }
+
+    /** Waits until all commands chosen so far are applied. The read has its own budget, so load cannot reject it. */
+    CompletableFuture<Long> readBarrier() {
+        RequestBudget own = new RequestBudget(1, 0);
+        own.enter(1, 0);
+        return enqueue(new ReadCall<>(
+                own,
+                Freshness.of(Consistency.LINEARIZABLE),
+                StateMachine.Context::slot,
+                deadline(Duration.ofMinutes(1))));
+    }
+
+    TermTracker terms() {
+        return assembly.leadership().terms();
+    }
+
+    Callbacks callbacks() {
+        return callbacks;
+    }
+
+    boolean isHosted() {
+        return environment.isHosted();
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#isLeader}. */

@@ -169,4 +169,9 @@ final class GroupEnvironment implements Environment {
         return CompletableFuture.failedFuture(new PaxosException.NotExecuted(
                 "a group shares the storage of its host: call PaxosHost.finishKeyRotation"));
     }
+
+    @Override
+    public boolean isHosted() {
+        return true;
+    }
 }

@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.LocalAdmission;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
@@ -31,6 +32,7 @@ public final class Leadership implements PendingProposals.Target {
             Replica replica,
             Batcher batcher,
             Forwarder forwarder,
+            LocalAdmission localAdmission,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
@@ -69,6 +71,7 @@ public final class Leadership implements PendingProposals.Target {
     private final Parts parts;
     private final Replica replica;
     private final TurnClock clock;
+    private final TermTracker terms = new TermTracker();
     private final ForwardedProposals forwardedProposals = new ForwardedProposals();
     private int leader; // 0 if no leader is known
     private boolean leading;
@@ -83,6 +86,10 @@ public final class Leadership implements PendingProposals.Target {
         this.clock = clock;
         this.view = View.of(replica);
         this.leadershipTransfers = new LeadershipTransfers(self, parts.transfers(), this);
+    }
+
+    public TermTracker terms() {
+        return terms;
     }
 
     public LeadershipTransfers leadershipTransfers() {
@@ -101,6 +108,9 @@ public final class Leadership implements PendingProposals.Target {
         leader = known;
         leading = leads;
         ballot = current;
+        terms.update(leads ? TermTracker.tokenOf(current) : 0);
+        parts.proposals().termChanged(terms.token());
+        parts.localAdmission().leaderChanged();
         parts.leaderCalls().leaderChanged(leader);
         publish();
         parts.batcher().clear();
@@ -165,7 +175,7 @@ public final class Leadership implements PendingProposals.Target {
     @Override
     public void send(Command command, @Nullable ProposeCall<?> call) {
         if (leading) {
-            parts.batcher().add(command, call);
+            parts.localAdmission().add(command, call);
         } else if (call == null || forwardedProposals.add(call)) {
             parts.forwarder().add(command, call, leader, clock.nowNanos());
         } else { // treat the command as dropped long ago, so that the next periodic retry resends it

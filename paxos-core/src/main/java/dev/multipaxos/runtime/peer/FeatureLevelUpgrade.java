@@ -38,6 +38,7 @@ public final class FeatureLevelUpgrade {
     private String waitsFor = "";
     private @Nullable ClusterFeatureLevels ofHosts;
     private boolean servesRequests;
+    private boolean ordersCommands;
 
     /**
      * Creates an instance.
@@ -89,6 +90,11 @@ public final class FeatureLevelUpgrade {
     /** Declares that the state machine needs {@link FeatureLevels#SERVICES}. */
     public void wantServices() {
         servesRequests = true;
+    }
+
+    /** Makes the leader raise the level to {@link FeatureLevels#ORDER} once all members support it. */
+    public void wantOrder() {
+        ordersCommands = true;
     }
 
     private FeatureLevels ofAbsent() {
@@ -173,6 +179,10 @@ public final class FeatureLevelUpgrade {
     private FeatureLevels wanted(FeatureLevels common) {
         if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {
             return common.asRaised().raisedTo(FeatureLevels.HOSTS);
+        } else if (ordersCommands
+                && common.covers(new FeatureLevels(
+                        FeatureLevels.ORDER.level(), identity.levels().version(), 0, 0))) {
+            return common.asRaised().raisedTo(FeatureLevels.ORDER);
         } else if (servesRequests
                 && common.covers(FeatureLevels.SERVICES)
                 && identity.levels().version() <= common.version()) {
@@ -192,6 +202,7 @@ public final class FeatureLevelUpgrade {
         return (!levels.covers(FeatureLevels.EVENTS) || known.covers(FeatureLevels.EVENTS))
                 && (!levels.covers(FeatureLevels.SERVICES) || known.covers(FeatureLevels.SERVICES))
                 && (!levels.covers(FeatureLevels.HOSTS) || known.covers(FeatureLevels.HOSTS))
+                && (!levels.covers(FeatureLevels.ORDER) || known.covers(FeatureLevels.ORDER))
                 && levels.version() <= known.version()
                 && levels.valueBytes() <= known.valueBytes()
                 && levels.frameBytes() <= known.frameBytes();
@@ -230,6 +241,9 @@ public final class FeatureLevelUpgrade {
     }
 
     private String named(FeatureLevels levels) {
+        if (ordersCommands && !levels.covers(FeatureLevels.ORDER)) {
+            return levels + ", and a library that cannot order commands";
+        }
         FeatureLevels needed = isCatalog() ? FeatureLevels.HOSTS : FeatureLevels.SERVICES;
         if ((servesRequests || isCatalog()) && !levels.covers(needed)) {
             return levels + ", and a library below feature level " + needed.level();

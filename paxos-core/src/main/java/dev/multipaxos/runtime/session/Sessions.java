@@ -251,6 +251,12 @@ public final class Sessions {
         return session.answer(sequence) == null ? Verdict.EXECUTE : Verdict.REPEATED;
     }
 
+    /** {@return whether the predecessor of a command that was just judged is neither executed nor abandoned} */
+    public boolean awaitsPredecessor(long id, long sequence) {
+        Session judged = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");
+        return sequence > judged.floor && judged.answer(sequence - 1) == null;
+    }
+
     /** {@return the stored result of a command that was just found to be a duplicate} */
     public Bytes remembered(long id, long sequence) {
         Session session = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");

@@ -32,6 +32,8 @@ final class LeakCheckExclusions {
             runtime.snapshot.JournalTrim snapshotSlot damagedEnd snapshotBytes stored
             runtime.snapshot.SnapshotReceiver executed
             runtime.snapshot.SnapshotRetry offered
+            runtime.calls.PendingProposals resentFrom term
+            runtime.leadership.TermTracker token
             session.ClientSession floor id next
             storage.format.GroupIndex *
             storage.journal.Journal *
@@ -116,6 +118,7 @@ final class LeakCheckExclusions {
             transport.netty.client.Servers known leadersInTurn seeds failures turn
             # cumulative counters
             runtime.calls.Callbacks taken
+            runtime.calls.LocalAdmission leaderChanges
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame
             transport.netty.client.GroupClient queued

@@ -7,6 +7,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -76,6 +77,8 @@ final class SessionModel {
         long usedAtMillis;
         long usedAsNumber; // the value of a global counter of session uses when this session was last used
         long floor = 1;
+        boolean alwaysOrdered; // whether the session was opened after ordering began
+        long lastExecuted;
         // by sequence number; commands below `floor` were acknowledged and are dropped
         final TreeMap<Long, Due> executed = new TreeMap<>();
 
@@ -138,6 +141,7 @@ final class SessionModel {
     private final Set<Long> graced = new HashSet<>(); // sessions that a leader has renewed after an outage
     private long logTimeMillis;
     private long uses;
+    private boolean ordered; // whether the log has reached the level at which commands are executed in order
 
     SessionModel(SessionRules rules) {
         this.rules = rules;
@@ -163,6 +167,8 @@ final class SessionModel {
         List<Command> commands = new ArrayList<>();
         if (value instanceof Value.Batch batch) {
             logTimeMillis = Math.max(logTimeMillis, batch.stampMillis());
+            FeatureLevels raised = FeatureLevels.raisedBy(batch.commands());
+            ordered |= raised != null && raised.covers(FeatureLevels.ORDER);
             try {
                 Commands.forEach(batch.commands(), commands::add);
                 commands.removeIf(command -> command.kind() == Command.Kind.RAISE); // it belongs to no session
@@ -253,6 +259,7 @@ final class SessionModel {
             page.ended.add(idle);
         }
         Session session = new Session();
+        session.alwaysOrdered = ordered;
         sessions.put(id, session);
         use(session);
         return new Due(
@@ -290,6 +297,13 @@ final class SessionModel {
         if (first != null) {
             return new Due(command, first);
         }
+        if (ordered && sequence != session.floor && !session.executed.containsKey(sequence - 1)) {
+            return new Due(command, Status.UNKNOWN, Bytes.EMPTY);
+        }
+        check(
+                !session.alwaysOrdered || sequence > session.lastExecuted,
+                () -> "order: " + command + " is executed after command " + session.lastExecuted + " of its session");
+        session.lastExecuted = sequence;
         Due due = new Due(command, Status.OK, null);
         session.executed.put(sequence, due);
         return due;

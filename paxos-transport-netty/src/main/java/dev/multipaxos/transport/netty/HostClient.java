@@ -94,7 +94,7 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * A handle for calling one group. {@link HostClient} describes threads and failures. Concurrent commands may be
-     * executed in any order.
+     * executed in any order, except by an {@link dev.multipaxos.OrderedStateMachine}.
      *
      * @param <C> the type of commands and queries
      * @param <R> the result type

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * often it is retried.
  *
  * <p>Calls are asynchronous. Calls that are submitted while the client is sending earlier calls are batched into one
- * frame. Concurrent commands may be executed in any order. To order two commands, wait for the result of the first.
+ * frame. Concurrent commands may be executed in any order. To order two commands, wait for the result of the first, or
+ * implement {@link dev.multipaxos.OrderedStateMachine}.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete on the
  * thread that reads the responses, {@code paxos-client-N}. A stage that is chained to a future blocks the whole client

@@ -1,0 +1,33 @@
+package dev.multipaxos;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One uninterrupted period in which this member leads; see {@link LocalGroup#whileLeading}. Thread-safe.
+ *
+ * <p>The {@code propose} methods submit a command only during this term. The command is never forwarded or resent to a
+ * later leader. When the term is over, a call fails with {@link PaxosException.NotExecuted}, or with {@link
+ * PaxosException.OutcomeUnknown} if its command is already in a slot, from which a later leader may recover it.
+ *
+ * @param <C> the type of commands
+ * @param <R> the type of results
+ */
+public interface LeaderTerm<C, R> extends GroupHandle<C, R> {
+    /**
+     * {@return the fencing token, which is positive and greater than the token of every earlier term of this group}
+     * Tokens are not comparable across a restore from a backup, or between two groups that had the same name.
+     */
+    long token();
+
+    /**
+     * {@return whether the term continues, as far as this member knows} A paused or isolated member may already have a
+     * successor, so protect external resources with the {@link #token}.
+     */
+    boolean isActive();
+
+    /**
+     * {@return a future that completes normally when the term ends} A term ends when this member loses the leadership
+     * or stops, and when the registration is closed.
+     */
+    CompletableFuture<Void> ended();
+}

@@ -1,0 +1,63 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the leader's own commands through {@link CommandAdmission} to the batcher. Owned by the event loop. */
+public final class LocalAdmission {
+    private final CommandAdmission<?> admission;
+    private final CommandCheck check;
+    private final Batcher batcher;
+    private final PendingProposals proposals;
+    private final long queuedBytesMax;
+    private long queuedBytes; // includes expired calls, which no longer count against the request budget
+    private long leaderChanges;
+
+    public LocalAdmission(
+            CommandAdmission<?> admission,
+            CommandCheck check,
+            Batcher batcher,
+            PendingProposals proposals,
+            long queuedBytesMax) {
+        this.admission = admission;
+        this.check = check;
+        this.batcher = batcher;
+        this.proposals = proposals;
+        this.queuedBytesMax = queuedBytesMax;
+    }
+
+    /** Discards the decisions that are in progress, because their commands are resent to the new leader. */
+    public void leaderChanged() {
+        leaderChanges++;
+    }
+
+    /** Adds a command. The call is null for a command that manages the session. */
+    public void add(Command command, @Nullable ProposeCall<?> call) {
+        if (call == null || !admission.isEnabled()) {
+            batcher.add(command, call);
+        } else if (queuedBytes > queuedBytesMax) {
+            proposals.withdraw(call, "too many commands are waiting for admit (Limits.memoryBytes)");
+        } else {
+            enqueue(command, call);
+        }
+    }
+
+    private void enqueue(Command command, ProposeCall<?> call) {
+        long changesBefore = leaderChanges;
+        queuedBytes += Commands.encodedBytes(command);
+        call.inBatcher();
+        check.run(() -> admission.decideLocal(command.payload()), decision -> {
+            queuedBytes -= Commands.encodedBytes(command);
+            if (changesBefore != leaderChanges || call.isOver()) {
+                return;
+            }
+            String refusal = decision.refusal();
+            if (refusal == null) {
+                batcher.add(command.withPayload(decision.payload()), call);
+            } else {
+                proposals.withdraw(call, refusal);
+            }
+        });
+    }
+}
