@@ -386,6 +386,16 @@ public interface Transport extends AutoCloseable {
         return CertificateStatus.NONE;
     }
 
+    /**
+     * Finds the node id in this transport's own certificate. This method may be called before or after {@link #start}.
+     *
+     * @return the node id; 0 without a certificate, or if the certificate names no node id or several
+     * @throws IOException if the certificate cannot be loaded
+     */
+    default int certifiedNode() throws IOException {
+        return 0;
+    }
+
     /** Closes every connection and joins every thread of the transport. */
     @Override
     void close();

@@ -145,6 +145,12 @@ public final class NettyTransport implements Transport {
         return loaded == null ? CertificateStatus.NONE : loaded.status();
     }
 
+    @Override
+    public int certifiedNode() throws IOException {
+        Certificates loaded = loadCertificates();
+        return loaded == null ? 0 : loaded.certifiedNode();
+    }
+
     /** {@return the certificates, which are loaded on first use; null without TLS} */
     synchronized @Nullable Certificates loadCertificates() throws IOException {
         if (certificates == null && tls != null) {

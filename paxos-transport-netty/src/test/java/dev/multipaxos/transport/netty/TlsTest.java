@@ -96,6 +96,23 @@ class TlsTest extends LeakChecked {
         }
     }
 
+    @Test
+    void the_certified_node_is_the_only_node_id_in_the_certificate() throws IOException {
+        Tls several = files(authority.sign("multipaxos://orders/node/1", "multipaxos://orders/node/2"));
+        Tls none = files(authority.sign("multipaxos://orders/client/shop"));
+        try (NettyTransport unstarted = NettyTransport.tls(node(7));
+                NettyTransport ambiguous = NettyTransport.tls(several);
+                NettyTransport client = NettyTransport.tls(none);
+                NettyTransport plain = NettyTransport.tcp();
+                FakeNode running = started(3, node(3))) {
+            assertThat(unstarted.certifiedNode()).isEqualTo(7);
+            assertThat(ambiguous.certifiedNode()).isZero();
+            assertThat(client.certifiedNode()).isZero();
+            assertThat(plain.certifiedNode()).isZero();
+            assertThat(running.transport.certifiedNode()).isEqualTo(3);
+        }
+    }
+
     /** Node 2 has a P-256 key, so it must also accept a kind of key that it does not have itself. */
     @ParameterizedTest
     @CsvSource({"Ed25519, 255", "EC, 521"})

@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.IntSupplier;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -217,6 +218,12 @@ public final class Certificates implements AutoCloseable {
     /** {@return the certificate that is presented to peers} */
     public X509Certificate own() {
         return loadedTlsContext.credentials().certificate();
+    }
+
+    /** {@return the node id in this process's certificate; 0 if it names none or several} */
+    public int certifiedNode() {
+        Set<Integer> nodes = loadedTlsContext.names().nodes();
+        return nodes.size() == 1 ? nodes.iterator().next() : 0;
     }
 
     /** {@return the TLS handler for an inbound connection} */
