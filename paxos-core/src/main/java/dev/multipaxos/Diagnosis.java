@@ -90,7 +90,10 @@ final class Diagnosis {
 
     private void checkPeers() {
         List<Integer> awaited = status.membership().awaitedFounders();
-        if (!awaited.isEmpty()) {
+        if (!status.membership().joining().isEmpty()) {
+            add(Reason.JOINING, "the " + noun + " is waiting for its cluster: " + status.membership().joining(),
+                    "It keeps trying. Do not delete the directories of other " + noun + "s; docs/guide/bootstrap.md explains each cause");
+        } else if (!awaited.isEmpty()) {
             add(
                     Reason.AWAITS_FOUNDERS,
                     "the " + noun + " is bootstrapping and needs more than half of the other initial members to be"

@@ -1,5 +1,8 @@
 package dev.multipaxos;
 
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Names;
+import java.util.stream.Stream;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
@@ -23,7 +26,9 @@ record MemberIdentityConfig(
         @Nullable JoinConfig joinConfig,
         @Nullable String bind) {
 
-    Membership initialMembers() {
+    private static final int CLUSTER_NAME_BYTES_MAX = 128;
+
+ Membership initialMembers() {
         return membership == null ? Membership.of(List.of()) : membership;
     }
 
@@ -47,10 +52,10 @@ record MemberIdentityConfig(
     List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
         List<String> problems = new ArrayList<>();
         if (joinConfig != null) {
-            problems.addAll(joinProblems(joinConfig));
+            problems.addAll(joinConfig.isAutomatic() ? clusterProblems(joinConfig) : joinProblems(joinConfig));
         } else if (membership == null) {
             problems.add("member(id, membership) is missing: specify the id of this " + kind
-                    + " and the initial members, or use join(…) if the cluster is already running");
+                    + " and the initial members, or use join(…) if the cluster is already running, or use cluster(…)");
         } else {
             problems.addAll(membership.problems());
             if (membership.members().stream().noneMatch(member -> member.id() == id)) {
@@ -70,6 +75,39 @@ record MemberIdentityConfig(
     List<String> bindProblems() {
         String problem = bind == null ? "" : Membership.addressProblem(bind);
         return problem.isEmpty() ? List.of() : List.of("bind: " + problem);
+    }
+
+    /** {@return the settings for {@code cluster(…)}} */
+    static JoinConfig automatic(String name, List<String> addresses, String ownAddress) {
+        try {
+            Names.check("cluster", name.strip(), CLUSTER_NAME_BYTES_MAX);
+        } catch (IllegalArgumentException e) {
+            throw new PaxosException.InvalidConfiguration(List.of("cluster: " + e.getMessage()));
+        }
+        return new JoinConfig(ownAddress.strip(), Bytes.EMPTY, List.of(), addresses.stream().map(String::strip).toList(), "", name.strip());
+    }
+
+    /** {@return the settings with the zone of {@code zone(…)}, which may be empty} */
+    static @Nullable JoinConfig inZone(@Nullable JoinConfig config, String zone) {
+        if (config == null && !zone.isEmpty()) {
+            throw new PaxosException.InvalidConfiguration(List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
+        }
+        return config == null || zone.isEmpty() ? config : config.inZone(zone);
+    }
+
+    private static List<String> clusterProblems(JoinConfig wanted) {
+        List<String> problems = new ArrayList<>();
+        problems.add(Member.zoneProblem(wanted.zone()));
+        if (wanted.seeds().isEmpty() || wanted.seeds().size() > Membership.MEMBERS_MAX) {
+            problems.add("list 1 to " + Membership.MEMBERS_MAX + " addresses, not " + wanted.seeds().size());
+        } else if (wanted.seeds().stream().map(Address::plain).distinct().count() < wanted.seeds().size()) {
+            problems.add("an address occurs twice in " + wanted.seeds());
+        }
+        Stream.concat(wanted.seeds().stream(), Stream.of(wanted.address())).distinct().forEach(address -> problems.add(
+                address.startsWith("0.0.0.0:") || address.startsWith("[::]:")
+                        ? "other machines cannot connect to '" + address + "': use a host name here, and pass this address to bind(…)"
+                        : Address.remoteProblem(address)));
+        return problems.stream().filter(problem -> !problem.isEmpty()).map(problem -> "cluster: " + problem).toList();
     }
 
     private List<String> joinProblems(JoinConfig wanted) {

@@ -83,7 +83,9 @@ public final class NodeHealth {
         /** Some replicas on this host wait for the data of a restore into the running cluster. */
         GROUPS_AWAITING_RESTORE(false),
         /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
-        UNSAFE_PLACEMENT(false);
+        UNSAFE_PLACEMENT(false),
+ /** The node has not bootstrapped or joined its cluster yet: {@link NodeStatus.Members#joining}. */
+ JOINING(true);
 
         private final boolean keepsFromWork;
 

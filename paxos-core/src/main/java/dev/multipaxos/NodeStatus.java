@@ -224,6 +224,12 @@ public final class NodeStatus extends NodeStatusProperties {
          * empty if it was not restored}
          */
         String origin();
+
+        /**
+         * {@return why a node that was started with {@link PaxosNode.Builder#cluster} has not bootstrapped or joined
+         * its cluster yet; empty once it has} The wording may change.
+         */
+        default String joining() { return ""; }
     }
 
     /** Durations below this value are omitted from the string form. */
@@ -276,7 +282,7 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.version,
                         from.ownVersion,
                         from.valueBytes,
-                        from.origin),
+                        from.origin, from.joining),
                 from.security);
     }
 
@@ -389,7 +395,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .version(membership().version())
                 .ownVersion(membership().ownVersion())
                 .valueBytes(membership().valueBytes())
-                .origin(membership().origin())
+                .origin(membership().origin()).joining(membership().joining())
                 .security(security());
     }
 
@@ -625,13 +631,12 @@ public final class NodeStatus extends NodeStatusProperties {
             int version,
             int ownVersion,
             int valueBytes,
-            String origin)
-            implements Members {
+            String origin, String joining) implements Members {
         @Override
         public String toString() {
             return (members.isEmpty() ? "" : "members " + members + (isSettled ? ", " : ", change in progress, "))
                     + (awaitedFounders.isEmpty()
-                            ? "bootstrapped"
+                            ? joining.isEmpty() ? "bootstrapped" : "joining (" + joining + ")"
                             : "waiting for the initial members " + awaitedFounders)
                     + (ownVersion == 0 ? "" : ", version " + version + " (this node: " + ownVersion + ")")
                     + (valueBytes == 0 ? "" : ", commands of up to " + valueBytes + " bytes")

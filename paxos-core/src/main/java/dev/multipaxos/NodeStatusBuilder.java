@@ -58,6 +58,7 @@ public final class NodeStatusBuilder {
     int ownVersion;
     int valueBytes;
     String origin = "";
+ String joining = "";
     Map<Integer, String> zones = Map.of();
     int phase1;
     int phase2;
@@ -445,6 +446,17 @@ public final class NodeStatusBuilder {
      */
     public NodeStatusBuilder origin(String origin) {
         this.origin = Objects.requireNonNull(origin, "origin");
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Members#joining}.
+     *
+     * @param joining why the node has not joined its cluster; empty if it has
+     * @return this builder
+     */
+    public NodeStatusBuilder joining(String joining) {
+        this.joining = Objects.requireNonNull(joining, "joining");
         return this;
     }
 

@@ -1,5 +1,7 @@
 package dev.multipaxos;
 
+import dev.multipaxos.runtime.startup.DeferredRuntime;
+import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostedGroup;
@@ -35,13 +37,13 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
 
     private static final Logger LOG = LoggerFactory.getLogger(PaxosGroup.class);
 
-    private final HostCalls host;
+    private final DeferredRuntime<HostRuntime> host;
     private final GroupType<S, C, R> type;
     private final String name;
     private final Duration callDeadline;
     private volatile @Nullable HostedGroup<S, C, R> found;
 
-    PaxosGroup(HostCalls host, GroupType<S, C, R> type, String name, Duration callDeadline) {
+    PaxosGroup(DeferredRuntime<HostRuntime> host, GroupType<S, C, R> type, String name, Duration callDeadline) {
         this.host = host;
         this.type = type;
         this.name = name;
@@ -243,7 +245,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
             throw new IllegalArgumentException("host " + to + " must be positive");
         }
         return call(callDeadline, (open, left) -> {
-            HostedGroup<S, C, R> group = host.find(type, name);
+            HostedGroup<S, C, R> group = find(host.get());
             Placement target = group == null ? null : group.entry().on(to);
             return target == null
                     ? CompletableFuture.failedFuture(
@@ -263,7 +265,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *     message gives the reason
      */
     public CompletableFuture<Void> prefer(int leader) {
-        return host.prefer(name, leader).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().prefer(name, leader)).thenAccept(id -> {});
     }
 
     /**
@@ -281,7 +283,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
      */
     public CompletableFuture<Void> move(int from, int to) {
-        return host.move(name, from, to).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().move(name, from, to)).thenAccept(id -> {});
     }
 
     /**
@@ -295,7 +297,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * @throws IllegalArgumentException if the number is out of range
      */
     public CompletableFuture<Void> setReplicas(int replicas) {
-        return host.setReplicas(name, replicas).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().setReplicas(name, replicas)).thenAccept(id -> {});
     }
 
     /**
@@ -307,7 +309,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *     {@link #move}. The cancellation is rejected if one of the former hosts is retired
      */
     public CompletableFuture<Boolean> cancelMove() {
-        return host.cancelMove(name);
+        return host.call(callDeadline, (started, left) -> started.calls().cancelMove(name));
     }
 
     /**
@@ -315,25 +317,27 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * This method never blocks.
      */
     public Optional<GroupStatus> status() {
-        return Optional.ofNullable(host.find(type, name)).map(HostedGroup::status);
+        return Optional.ofNullable(find(host.get())).map(HostedGroup::status);
     }
 
     private <T> CompletableFuture<T> call(
             Duration deadline, BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
         HostedGroup.Open<S, C, R> open = running();
-        return open == null ? host.whenOpen(type, name, deadline, call) : call.apply(open, deadline);
+        return open == null ? host.call(deadline, (started, left) -> started.calls().whenOpen(type, name, left, call)) : call.apply(open, deadline);
     }
 
     private HostedGroup.@Nullable Open<S, C, R> running() {
         HostedGroup<S, C, R> group = found;
         if (group == null || group.running() == null) {
-            group = host.find(type, name);
+            group = find(host.direct());
             found = group;
         }
         return group == null ? null : group.running();
     }
 
-    @Override
+    private @Nullable HostedGroup<S, C, R> find(@Nullable HostRuntime started) { return started == null ? null : started.calls().find(type, name); }
+
+ @Override
     public String toString() {
         return "group \"" + name + "\" of " + type;
     }

@@ -1,5 +1,8 @@
 package dev.multipaxos;
 
+import dev.multipaxos.runtime.startup.DeferredRuntime;
+import java.util.function.Function;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
@@ -38,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PaxosHost implements AutoCloseable {
 
-    private final HostRuntime runtime;
+    private final Launcher<HostRuntime> launcher;
+ private final DeferredRuntime<HostRuntime> runtime;
     private final List<GroupType<?, ?, ?>> types;
     private final Duration callDeadline;
     private final Limits limits;
@@ -46,7 +50,8 @@ public final class PaxosHost implements AutoCloseable {
 
     private PaxosHost(HostSettings settings, String address) {
         this.address = address;
-        this.runtime = HostRuntime.start(settings);
+        this.launcher = HostRuntime.launch(settings);
+ this.runtime = launcher.runtime();
         this.types = settings.types();
         this.callDeadline = settings.timing().callDeadline();
         this.limits = settings.limits();
@@ -74,7 +79,7 @@ public final class PaxosHost implements AutoCloseable {
     public <S extends StateMachine<C, R>, C, R> CompletableFuture<PaxosGroup<S, C, R>> create(
             GroupType<S, C, R> type, String name) {
         PaxosGroup<S, C, R> group = group(type, name);
-        return runtime.calls().create(type, name, 0).thenApply(id -> group);
+        return call(calls -> calls.create(type, name, 0)).thenApply(id -> group);
     }
 
     /**
@@ -95,7 +100,7 @@ public final class PaxosHost implements AutoCloseable {
             GroupType<S, C, R> type, String name, int replicas) {
         HostCalls.checkReplicas(replicas);
         PaxosGroup<S, C, R> group = group(type, name);
-        return runtime.calls().create(type, name, replicas).thenApply(id -> group);
+        return call(calls -> calls.create(type, name, replicas)).thenApply(id -> group);
     }
 
     /**
@@ -114,10 +119,12 @@ public final class PaxosHost implements AutoCloseable {
      */
     public <S extends StateMachine<C, R>, C, R> PaxosGroup<S, C, R> group(GroupType<S, C, R> type, String name) {
         check(type);
-        return new PaxosGroup<>(runtime.calls(), type, GroupType.checkName("group", name), callDeadline);
+        return new PaxosGroup<>(runtime, type, GroupType.checkName("group", name), callDeadline);
     }
 
-    private void check(GroupType<?, ?, ?> type) {
+    private <T> CompletableFuture<T> call(Function<HostCalls, CompletableFuture<T>> call) { return runtime.call(callDeadline, (host, left) -> call.apply(host.calls())); }
+
+ private void check(GroupType<?, ?, ?> type) {
         if (!types.contains(Objects.requireNonNull(type, "type"))) {
             throw new IllegalArgumentException(
                     "this " + type + " is not one of the GroupType instances that were passed to types(…): " + types);
@@ -132,7 +139,8 @@ public final class PaxosHost implements AutoCloseable {
      *     future may fail with {@link PaxosException.OutcomeUnknown}
      */
     public CompletableFuture<Void> remove(String name) {
-        return runtime.calls().remove(GroupType.checkName("group", name), false).thenAccept(id -> {});
+        GroupType.checkName("group", name);
+ return call(calls -> calls.remove(name, false)).thenAccept(id -> {});
     }
 
     /**
@@ -143,7 +151,8 @@ public final class PaxosHost implements AutoCloseable {
      * @return a future that completes when the group's name can be reused
      */
     public CompletableFuture<Void> forceRemove(String name) {
-        return runtime.calls().remove(GroupType.checkName("group", name), true).thenAccept(id -> {});
+        GroupType.checkName("group", name);
+ return call(calls -> calls.remove(name, true)).thenAccept(id -> {});
     }
 
     /**
@@ -158,7 +167,7 @@ public final class PaxosHost implements AutoCloseable {
      *     more than one hour
      */
     public CompletableFuture<Integer> retire(int host) {
-        return runtime.calls().retire(host);
+        return call(calls -> calls.retire(host));
     }
 
     /**
@@ -169,12 +178,13 @@ public final class PaxosHost implements AutoCloseable {
      *     the same way as the future of {@link #retire}
      */
     public CompletableFuture<Integer> spread() {
-        return runtime.calls().spread();
+        return call(HostCalls::spread);
     }
 
     /** {@return the names of the groups on all hosts, oldest first, according to this host's copy of the catalog} */
     public List<String> names() {
-        return runtime.catalog().groups().stream()
+        HostRuntime running = runtime.get();
+ return running == null ? List.of() : running.catalog().groups().stream()
                 .filter(group -> !group.ending())
                 .map(GroupEntry::name)
                 .toList();
@@ -189,12 +199,13 @@ public final class PaxosHost implements AutoCloseable {
      *     confirms that the list is up to date
      */
     public CompletableFuture<Set<Integer>> liveStores() {
-        return runtime.calls().liveStores();
+        return call(HostCalls::liveStores);
     }
 
     /** {@return the status of each group on this host, sorted by name} Idle groups are not woken. */
     public List<GroupStatus> groups() {
-        return runtime.groups().stream()
+        HostRuntime running = runtime.get();
+ return running == null ? List.of() : running.groups().stream()
                 .map(HostedGroup::status)
                 .sorted(Comparator.comparing(GroupStatus::name))
                 .toList();
@@ -205,7 +216,8 @@ public final class PaxosHost implements AutoCloseable {
      * after the host has stopped.
      */
     public HostStatus status() {
-        return runtime.status();
+        HostRuntime running = runtime.get();
+ return running == null ? HostStatus.waiting(launcher.waitingStatus()) : running.status();
     }
 
     /**
@@ -217,7 +229,8 @@ public final class PaxosHost implements AutoCloseable {
      * @return the status; null if this host has no replica of the group, or the replica is opening or has stopped
      */
     public @Nullable NodeStatus replicaStatus(String name) {
-        return runtime.replicaStatus(Objects.requireNonNull(name, "name"));
+        HostRuntime running = runtime.get();
+ return running == null ? null : running.replicaStatus(Objects.requireNonNull(name, "name"));
     }
 
     /**
@@ -229,7 +242,7 @@ public final class PaxosHost implements AutoCloseable {
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
-        return runtime.checkStopSafety(deadline);
+        return runtime.call(deadline, HostRuntime::checkStopSafety);
     }
 
     /**
@@ -246,7 +259,7 @@ public final class PaxosHost implements AutoCloseable {
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        return runtime.finishKeyRotation(deadline);
+        return runtime.call(deadline, HostRuntime::finishKeyRotation);
     }
 
     /**
@@ -259,7 +272,8 @@ public final class PaxosHost implements AutoCloseable {
      */
     public void addMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
-        runtime.meters(type).add(Objects.requireNonNull(meter, "meter"));
+        Objects.requireNonNull(meter, "meter");
+ runtime.whenStarted(host -> host.meters(type).add(meter));
     }
 
     /**
@@ -270,7 +284,8 @@ public final class PaxosHost implements AutoCloseable {
      * @param meter the meter, which must not block
      */
     public void addMeter(NodeMeter meter) {
-        runtime.hostMeters().add(Objects.requireNonNull(meter, "meter"));
+        Objects.requireNonNull(meter, "meter");
+ runtime.whenStarted(host -> host.hostMeters().add(meter));
     }
 
     /**
@@ -279,7 +294,7 @@ public final class PaxosHost implements AutoCloseable {
      * @param meter a meter that was passed to {@link #addMeter(NodeMeter)}
      */
     public void removeMeter(NodeMeter meter) {
-        runtime.hostMeters().remove(meter);
+        runtime.whenStarted(host -> host.hostMeters().remove(meter));
     }
 
     /**
@@ -290,7 +305,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public void removeMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
-        runtime.meters(type).remove(meter);
+        runtime.whenStarted(host -> host.meters(type).remove(meter));
     }
 
     /**
@@ -300,6 +315,16 @@ public final class PaxosHost implements AutoCloseable {
      */
     public String address() {
         return address;
+    }
+
+    /**
+     * Waits until this host has an id. Only a host that was started with {@link Builder#cluster} on an empty directory
+     * has none at first; its status then reports the id 0.
+     *
+     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped}
+     */
+    public CompletableFuture<Integer> assignedId() {
+        return runtime.await(started -> started.catalogNode().identity().node());
     }
 
     /** {@return the limits that the host was started with} */
@@ -318,17 +343,18 @@ public final class PaxosHost implements AutoCloseable {
      */
     @Override
     public void close() {
-        runtime.close();
+        launcher.close(HostRuntime::close);
     }
 
     /**
-     * Configures a host. {@link #storage}, {@link #transport}, either {@link #member} or {@link #join}, and either
-     * {@link #types} or {@link #witness} are required.
+     * Configures a host. {@link #storage}, {@link #transport}, one of {@link #cluster}, {@link #member} and {@link
+     * #join}, and either {@link #types} or {@link #witness} are required.
      */
     public static final class Builder {
 
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
         private int id;
+ private String zone = "";
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -343,6 +369,40 @@ public final class PaxosHost implements AutoCloseable {
         private HostListener listener = new HostListener() {};
 
         private Builder() {}
+
+        /**
+         * Makes this host bootstrap, join or restart by itself, as an alternative to {@link #member} and {@link #join}.
+         * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
+         *
+         * <p>With an empty data directory, the host joins the running cluster, and replaces any member that had its
+         * address. It bootstraps a new cluster only if every listed address confirms that its directory is empty too.
+         * Otherwise it waits. {@link #start} returns without waiting; the health then has the problem {@link
+         * NodeHealth.Reason#JOINING}, and calls wait until their deadline.
+         *
+         * @param name the case-sensitive name of the cluster, which cannot be changed later
+         * @param addresses the {@code host:port} of every machine, in any order
+         * @param ownAddress the address of this machine, spelled as in the list. A machine that is not listed can join
+         *     the cluster, but takes no part in the bootstrap
+         * @return this builder
+         * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
+         */
+        public Builder cluster(String name, List<String> addresses, String ownAddress) {
+            this.id = 0;
+            this.membership = null;
+            this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            return this;
+        }
+
+        /**
+         * Sets the failure domain of a host that uses {@link #cluster} or {@link #join}. By default it has none.
+         *
+         * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
+         * @return this builder
+         */
+        public Builder zone(String zone) {
+            this.zone = zone.strip();
+            return this;
+        }
 
         /**
          * Makes this host one of the initial hosts, like {@link PaxosNode.Builder#member}.
@@ -520,7 +580,7 @@ public final class PaxosHost implements AutoCloseable {
          *     storage contains a group whose type was not passed to {@link #types}
          */
         public PaxosHost start() {
-            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, joinConfig, bind);
+            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, MemberIdentityConfig.inZone(joinConfig, zone), bind);
             List<String> problems = self.problems(storage, transport);
             problems.addAll(self.bindProblems());
             addProblems(problems);
@@ -532,7 +592,7 @@ public final class PaxosHost implements AutoCloseable {
                     GroupFounding.catalogMembers(self.initialMembers()),
                     joinConfig == null
                             ? null
-                            : new JoinConfig(joinConfig.address(), Bytes.EMPTY, List.of(), joinConfig.seeds()),
+                            : joinConfig.inZone(""),
                     self.listensOn(),
                     storage,
                     transport,
@@ -544,12 +604,12 @@ public final class PaxosHost implements AutoCloseable {
                     groupsMax,
                     listener,
                     types.isEmpty() ? null : types.get(0).loader(),
-                    zone(self),
+                    zone.isEmpty() ? listedZone(self) : zone,
                     isWitness);
             return new PaxosHost(settings, self.address());
         }
 
-        private String zone(MemberIdentityConfig self) {
+        private String listedZone(MemberIdentityConfig self) {
             return joinConfig != null
                     ? joinConfig.zone()
                     : self.initialMembers().members().stream()

@@ -1,5 +1,8 @@
 package dev.multipaxos;
 
+import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.startup.DeferredRuntime;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.GroupRuntime;
@@ -47,14 +50,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
-    private final NodeRuntime<C, R> runtime;
-    private final GroupRuntime<C, R> member;
+    private final Launcher<NodeRuntime<C, R>> launcher;
+ private final DeferredRuntime<NodeRuntime<C, R>> runtime;
     private final StateMachine<C, R> stateMachine;
     private final Duration callDeadline;
 
-    private PaxosNode(NodeRuntime<C, R> runtime, StateMachine<C, R> stateMachine, Duration callDeadline) {
-        this.runtime = runtime;
-        this.member = runtime.group();
+    private PaxosNode(Launcher<NodeRuntime<C, R>> launcher, StateMachine<C, R> stateMachine, Duration callDeadline) {
+        this.launcher = launcher;
+ this.runtime = launcher.runtime();
         this.stateMachine = stateMachine;
         this.callDeadline = callDeadline;
     }
@@ -111,12 +114,14 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return member.propose(command, deadline);
+        NodeRuntime<C, R> running = runtime.direct(); // This path allocates no lambda.
+ return running != null ? running.group().propose(command, deadline) : runtime.call(deadline, (node, left) -> node.group().propose(command, left));
     }
 
     @Override
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
-        return member.propose(command, deadline, Objects.requireNonNull(seen, "bookmark"));
+        Objects.requireNonNull(seen, "bookmark");
+ return runtime.call(deadline, (node, left) -> node.group().propose(command, left, seen));
     }
 
     @Override
@@ -127,18 +132,18 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                     Freshness freshness,
                     BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
                     Duration deadline) {
-                return member.read(freshness, at -> query.apply(stateMachine, at), deadline);
+                return runtime.call(deadline, (node, left) -> node.group().read(freshness, at -> query.apply(stateMachine, at), left));
             }
 
             @Override
             public <T> CompletableFuture<T> readView(
                     Freshness freshness, Function<StateMachine<?, ?>, ViewQuery<T>> query, Duration deadline) {
-                return member.readView(freshness, () -> query.apply(stateMachine), deadline);
+                return runtime.call(deadline, (node, left) -> node.group().readView(freshness, () -> query.apply(stateMachine), left));
             }
 
             @Override
             public void begin(LocalWatch<StateMachine<?, ?>, ?> watch) {
-                watch.begin(member, stateMachine);
+                runtime.whenStarted(node -> watch.begin(node.group(), stateMachine), watch::fail);
             }
         };
         return new StateReader<>(source, callDeadline, type, stateMachine);
@@ -202,17 +207,19 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Supplier<T> query, Duration deadline) {
         Objects.requireNonNull(query, "query");
-        return member.read(freshness, at -> query.get(), deadline);
+        return runtime.call(deadline, (node, left) -> node.group().read(freshness, at -> query.get(), left));
     }
 
     @Override
     public CompletableFuture<Long> snapshot() {
-        return member.snapshot();
+        return runtime.call(callDeadline, (node, left) -> node.group().snapshot());
     }
 
     @Override
     public Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
-        return new LeaderWork<C, R>(work, callDeadline).attach(member);
+        LeaderWork<C, R> registration = new LeaderWork<>(work, callDeadline);
+ runtime.whenStarted(node -> registration.attach(node.group()), registration::fail);
+ return registration;
     }
 
     /**
@@ -229,7 +236,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        return runtime.finishKeyRotation(deadline);
+        return runtime.call(deadline, NodeRuntime::finishKeyRotation);
     }
 
     /**
@@ -243,7 +250,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
-        return runtime.checkStopSafety(deadline);
+        return runtime.call(deadline, NodeRuntime::checkStopSafety);
     }
 
     /**
@@ -253,12 +260,13 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @return an object that can be reused
      */
     public Members members() {
-        return Members.by(member::changeMembers);
+        return Members.by(request -> { NodeRuntime<C, R> running = runtime.get();
+ return running == null ? ChangeCall.refused(request, launcher.unavailable()) : running.group().changeMembers(request); });
     }
 
     @Override
     public CompletableFuture<Integer> transferLeadership() {
-        return member.transferLeadership(0, callDeadline);
+        return runtime.call(callDeadline, (node, left) -> node.group().transferLeadership(0, left));
     }
 
     @Override
@@ -266,7 +274,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         if (node <= 0) {
             throw new IllegalArgumentException("node " + node + " must be positive");
         }
-        return member.transferLeadership(node, callDeadline);
+        return runtime.call(callDeadline, (running, left) -> running.group().transferLeadership(node, left));
     }
 
     /**
@@ -275,7 +283,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @param meter the meter, which must not block
      */
     public void addMeter(NodeMeter meter) {
-        member.add(Objects.requireNonNull(meter, "meter"));
+        Objects.requireNonNull(meter, "meter");
+ runtime.whenStarted(node -> node.group().add(meter));
     }
 
     /**
@@ -284,17 +293,29 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @param meter a meter that was passed to {@link #addMeter}
      */
     public void removeMeter(NodeMeter meter) {
-        member.remove(Objects.requireNonNull(meter, "meter"));
+        Objects.requireNonNull(meter, "meter");
+ runtime.whenStarted(node -> node.group().remove(meter));
     }
 
     @Override
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
-        return member.lastSlots(count);
+        return runtime.call(callDeadline, (node, left) -> node.group().lastSlots(count));
+    }
+
+    /**
+     * Waits until this node has an id. Only a node that was started with {@link Builder#cluster} on an empty directory
+     * has none at first; its status then reports the id 0.
+     *
+     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped}
+     */
+    public CompletableFuture<Integer> assignedId() {
+        return runtime.await(started -> started.group().identity().node());
     }
 
     /** {@return the current status} This method does not block, and also works after the node has stopped. */
     public NodeStatus status() {
-        return member.status();
+        NodeRuntime<C, R> running = runtime.get();
+ return running == null ? launcher.waitingStatus() : running.group().status();
     }
 
     /**
@@ -315,12 +336,12 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      */
     @Override
     public void close() {
-        runtime.close();
+        launcher.close(NodeRuntime::close);
     }
 
     /**
-     * Configures a node. {@link #storage}, {@link #transport}, and either {@link #member} or {@link #join} are
-     * required.
+     * Configures a node. {@link #storage}, {@link #transport}, and one of {@link #cluster}, {@link #member} and {@link
+     * #join} are required.
      *
      * @param <C> the type of commands
      * @param <R> the type of results
@@ -331,6 +352,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         private final Codec<R> answers;
         private int node;
         private int group = 1;
+ private String zone = "";
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -349,6 +371,40 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
             this.stateMachine = stateMachine;
             this.commands = commands;
             this.answers = answers;
+        }
+
+        /**
+         * Makes this node bootstrap, join or restart by itself, as an alternative to {@link #member} and {@link #join}.
+         * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
+         *
+         * <p>With an empty data directory, the node joins the running cluster, and replaces any member that had its
+         * address. It bootstraps a new cluster only if every listed address confirms that its directory is empty too.
+         * Otherwise it waits. {@link #start} returns without waiting; the health then has the problem {@link
+         * NodeHealth.Reason#JOINING}, and calls wait until their deadline.
+         *
+         * @param name the case-sensitive name of the cluster, which cannot be changed later
+         * @param addresses the {@code host:port} of every machine, in any order
+         * @param ownAddress the address of this machine, spelled as in the list. A machine that is not listed can join
+         *     the cluster, but takes no part in the bootstrap
+         * @return this builder
+         * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
+         */
+        public Builder<C, R> cluster(String name, List<String> addresses, String ownAddress) {
+            this.node = 0;
+            this.membership = null;
+            this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            return this;
+        }
+
+        /**
+         * Sets the failure domain of a node that uses {@link #cluster} or {@link #join}. By default it has none.
+         *
+         * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
+         * @return this builder
+         */
+        public Builder<C, R> zone(String zone) {
+            this.zone = zone.strip();
+            return this;
         }
 
         /**
@@ -576,14 +632,15 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     machine throws
          */
         public PaxosNode<C, R> start() {
-            MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, joinConfig, bind);
+            JoinConfig join = MemberIdentityConfig.inZone(joinConfig, zone);
+ MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, join, bind);
             List<String> problems = problems(self);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
 
             return new PaxosNode<>(
-                    NodeStart.start(new NodeSettings<>(
+                    NodeStart.launch(new NodeSettings<>(
                             node,
                             group,
                             self.initialMembers(),
@@ -601,8 +658,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                             stateMachine,
                             commands,
                             answers,
-                            joinConfig,
-                            priority)),
+                            join, priority)),
                     stateMachine,
                     timing.callDeadline());
         }

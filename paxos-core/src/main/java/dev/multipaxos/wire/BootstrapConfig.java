@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param phase2 the phase-2 (replication) quorum, in members or zones
  * @param members the initial members, ascending by id
  * @param origin the history that the cluster was restored from; null if it started empty
+ * @param name the name of a cluster that was bootstrapped automatically; otherwise empty
  */
 public record BootstrapConfig(
         int group,
@@ -27,7 +28,8 @@ public record BootstrapConfig(
         int phase1,
         int phase2,
         List<Founder> members,
-        @Nullable Origin origin) {
+        @Nullable Origin origin,
+ String name) {
 
     /** The quorum system that counts zones. */
     public static final String ZONES = "zones";
@@ -41,6 +43,11 @@ public record BootstrapConfig(
     /** Copies the list. */
     public BootstrapConfig {
         members = List.copyOf(members);
+    }
+
+    /** Creates the record of a cluster without a name. */
+    public BootstrapConfig(int group, int alpha, int valueBytesMax, int frameBytesMax, String quorumSystem, int phase1, int phase2, List<Founder> members, @Nullable Origin origin) {
+        this(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, "");
     }
 
     /** Creates the record of a cluster that starts empty. */
@@ -102,18 +109,23 @@ public record BootstrapConfig(
 
     /** {@return a copy with different size limits} */
     public BootstrapConfig withLimits(int valueBytes, int frameBytes) {
-        return new BootstrapConfig(group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin);
+        return new BootstrapConfig(group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin, name);
     }
 
     /** {@return a copy with different initial members} */
     public BootstrapConfig withMembers(List<Founder> founders) {
         return new BootstrapConfig(
-                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, founders, origin);
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, founders, origin, name);
     }
 
     /** {@return a copy with a different origin} */
     public BootstrapConfig withOrigin(@Nullable Origin past) {
         return new BootstrapConfig(
-                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, past);
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, past, name);
+    }
+
+    /** {@return a copy with a different name} */
+    public BootstrapConfig withName(String other) {
+        return new BootstrapConfig(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, other);
     }
 }

@@ -59,6 +59,7 @@ public final class BootstrapConfigCodec {
             if (origin != null) {
                 out.writeByteArray(Foundation.ORIGIN_FIELD_NUMBER, encode(origin));
             }
+ if (!record.name().isEmpty()) { out.writeString(Foundation.NAME_FIELD_NUMBER, record.name()); }
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("writing to a byte array failed", e);
@@ -105,6 +106,7 @@ public final class BootstrapConfigCodec {
             int phase2 = 0;
             List<BootstrapConfig.Founder> members = new ArrayList<>();
             BootstrapConfig.Origin origin = null;
+ String name = "";
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 switch (tag) {
                     case Foundation.GROUP_FIELD_NUMBER << 3 | VARINT -> group = in.readInt32();
@@ -130,12 +132,13 @@ public final class BootstrapConfigCodec {
                                 HeaderFields.node("the source of the restored state", past.getNode()),
                                 past.getRescued());
                     }
-                    default -> HeaderFields.skip(in, tag);
+                    case Foundation.NAME_FIELD_NUMBER << 3 | DELIMITED -> name = in.readStringRequireUtf8();
+ default -> HeaderFields.skip(in, tag);
                 }
             }
             in.checkLastTagWas(0);
             BootstrapConfig record = new BootstrapConfig(
-                    group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin);
+                    group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, name);
             check(record);
             return record;
         } catch (IOException e) {

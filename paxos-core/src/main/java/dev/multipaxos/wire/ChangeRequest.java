@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
  * @param withdrawn whether the request is cancelled; cancelling has no effect if the change is already in the log
  * @param zones whether the new quorums count zones instead of members; null to keep the current setting
+ * @param automatic whether the one added node has requested the change itself. The leader then also removes any member
+ *     that has the same address
  */
 public record ChangeRequest(
         long change,
@@ -26,11 +28,16 @@ public record ChangeRequest(
         int phase1,
         int phase2,
         boolean withdrawn,
-        @Nullable Boolean zones) {
+        @Nullable Boolean zones, boolean automatic) {
     /** Copies the sets into immutable, sorted sets. */
     public ChangeRequest {
         removed = Collections.unmodifiableSet(new TreeSet<>(removed));
         added = Collections.unmodifiableSet(new TreeSet<>(added));
+    }
+
+    /** Creates the request of an application or an operator. */
+    public ChangeRequest(long change, long base, Set<Integer> removed, Set<Integer> added, int phase1, int phase2, boolean withdrawn, @Nullable Boolean zones) {
+        this(change, base, removed, added, phase1, phase2, withdrawn, zones, false);
     }
 
     /** Creates a request that leaves the use of zones unchanged. */
@@ -40,6 +47,6 @@ public record ChangeRequest(
 
     /** {@return the same request, marked as withdrawn} */
     public ChangeRequest asWithdrawn() {
-        return new ChangeRequest(change, base, removed, added, phase1, phase2, true, zones);
+        return new ChangeRequest(change, base, removed, added, phase1, phase2, true, zones, automatic);
     }
 }

@@ -60,6 +60,11 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     /** Required of hosts for resizing groups, zone-aware placement, witnesses and requests that name a group. */
     public static final FeatureLevels HOSTS = new FeatureLevels(9, 0, 0, 0);
 
+    /**
+     * A member of this level supports automatic joins and the change feed. Neither feature raises the cluster's level.
+     */
+    public static final FeatureLevels METADATA = new FeatureLevels(10, 0, 0, 0);
+
     /** From this level on, the commands of a session are executed in the order of their sequence numbers. */
     public static final FeatureLevels ORDER = new FeatureLevels(10, 0, 0, 0);
 

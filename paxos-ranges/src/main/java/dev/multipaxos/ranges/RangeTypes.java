@@ -49,11 +49,11 @@ final class RangeTypes {
 
     Hosting on(PaxosHost host) {
         started = host;
-        int self = host.status().host();
+        CompletableFuture<Integer> self = host.assignedId();
         return new Hosting() {
             @Override
             public List<Led> led() {
-                return Hosting.led(self, host.groups());
+                return Hosting.led(self.isCompletedExceptionally() ? 0 : self.getNow(0), host.groups());
             }
 
             @Override

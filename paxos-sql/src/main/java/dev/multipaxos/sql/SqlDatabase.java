@@ -43,13 +43,15 @@ import org.jspecify.annotations.Nullable;
 public final class SqlDatabase implements AutoCloseable {
     private final PaxosNode<Request, Answer> node;
     private final SqlStateMachine machine;
-    private final Sessions sessions;
+    private final DeferredEndpoint endpoint;
+ private final Sessions sessions;
     private final Transactions transactions;
 
     private SqlDatabase(PaxosNode<Request, Answer> node, SqlStateMachine machine) {
         this.node = node;
         this.machine = machine;
-        this.sessions = new Sessions(machine.start(new NodeCluster(node, machine.link())));
+        this.endpoint = new DeferredEndpoint(node, () -> machine.start(new NodeCluster(node, machine.link())));
+ this.sessions = new Sessions(endpoint);
         this.transactions = new Transactions(node, machine, sessions);
     }
 
@@ -247,7 +249,8 @@ public final class SqlDatabase implements AutoCloseable {
     @Override
     public void close() {
         node.close();
-        machine.close();
+ endpoint.awaitStartOrStop();
+ machine.close();
     }
 
     /** Configures a member. Either {@link #member} or {@link #join} is required. */
@@ -272,6 +275,19 @@ public final class SqlDatabase implements AutoCloseable {
          */
         public Builder member(int id, Membership founders) {
             node.member(id, founders);
+            return this;
+        }
+
+        /**
+         * Makes this member bootstrap, join or restart by itself, like {@link PaxosNode.Builder#cluster}.
+         *
+         * @param name the name of the cluster
+         * @param addresses the {@code host:port} of every machine
+         * @param ownAddress the address of this machine
+         * @return this builder
+         */
+        public Builder cluster(String name, List<String> addresses, String ownAddress) {
+            node.cluster(name, addresses, ownAddress);
             return this;
         }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.micrometer;
 
+import java.util.concurrent.CompletableFuture;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosHost;
@@ -30,7 +31,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     /** Registers the meters. It adds to a list the actions that undo each of its steps. */
     private final BiConsumer<MeterRegistry, List<Runnable>> binder;
 
-    private final List<Runnable> ends = new ArrayList<>(); // guarded by this
+    private final CompletableFuture<Integer> assignedId;
+ private final List<Runnable> ends = new ArrayList<>(); // guarded by this
 
     /**
      * Creates the metrics of a node.
@@ -48,9 +50,10 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      * @param tags added to every metric; required if nodes of several clusters share a registry
      */
     public PaxosMetrics(PaxosNode<?, ?> node, Iterable<Tag> tags) {
-        NodeStatus status = Objects.requireNonNull(node, "node").status();
-        Tags all = Tags.of("group", Integer.toString(status.group())).and(member(status.node(), tags));
-        this.binder = (registry, undo) -> {
+        this.assignedId = Objects.requireNonNull(node, "node").assignedId();
+ Tags extra = Tags.of(tags);
+ this.binder = (registry, undo) -> {
+ NodeStatus status = node.status(); Tags all = Tags.of("group", Integer.toString(status.group())).and(member(status.node(), extra));
             MeterSet meterSet = meterSet(registry, all, undo);
             StatusGauges gauges = new StatusGauges(new StatusSource.OfNode(node), status.node(), meterSet);
             EventMeters events = new EventMeters(gauges, meterSet);
@@ -77,9 +80,10 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      * @param tags added to every metric; required if hosts of several clusters share a registry
      */
     public PaxosMetrics(PaxosHost host, Iterable<Tag> tags) {
-        int id = Objects.requireNonNull(host, "host").status().host();
-        Tags own = member(id, tags);
-        this.binder = (registry, undo) -> {
+        this.assignedId = Objects.requireNonNull(host, "host").assignedId();
+ Tags extra = Tags.of(tags);
+ this.binder = (registry, undo) -> {
+ int id = host.status().host(); Tags own = member(id, extra);
             MeterSet meterSet = meterSet(registry, Tags.of("group", "hosts").and(own), undo);
             StatusSource.OfHost source =
                     new StatusSource.OfHost(host, registry.config().clock());
@@ -121,7 +125,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
-        List<Runnable> undo = new ArrayList<>();
+        boolean hasId = assignedId.isDone();
+ List<Runnable> undo = new ArrayList<>();
         try {
             binder.accept(registry, undo);
         } catch (RuntimeException e) { // For example, the registry has a conflicting metric of the same name.
@@ -129,6 +134,17 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
             throw e;
         }
         ends.addAll(undo);
+        if (!hasId) {
+            CompletableFuture<?> unused = assignedId.thenRun(() -> rebind(registry, undo));
+        }
+    }
+
+    /** Replaces the meters of a node that had no id yet, unless they were closed. */
+    private synchronized void rebind(MeterRegistry registry, List<Runnable> undo) {
+        if (ends.removeAll(undo)) {
+            undo.forEach(Runnable::run);
+            bindTo(registry);
+        }
     }
 
     /** Removes the metrics from every registry and stops recording. The node or host keeps running. */

@@ -40,7 +40,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
      * @param bytes the size that was counted
      * @param deadlineNanos when the call times out, on the clock of {@link System#nanoTime}
      */
-    Call(RequestBudget requestBudget, int bytes, long deadlineNanos) {
+    protected Call(RequestBudget requestBudget, int bytes, long deadlineNanos) {
         this.requestBudget = requestBudget;
         this.bytes = bytes;
         this.deadlineNanos = deadlineNanos;

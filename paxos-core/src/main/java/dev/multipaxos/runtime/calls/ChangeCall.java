@@ -18,6 +18,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     private final Members.Request request;
     private final long id;
+ private final boolean isAutomatic;
     private volatile MembershipChange.Progress progress =
             new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has responded yet");
     private volatile boolean cancelled;
@@ -28,7 +29,13 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private boolean proposed; // a leader or the log has reported the change as proposed
 
     public ChangeCall(RequestBudget requestBudget, Members.Request request, long id, long deadlineNanos) {
+        this(requestBudget, request, id, deadlineNanos, false);
+    }
+
+    /** Creates a call. An automatic call is a node's request to add itself; see {@link ChangeRequest#automatic}. */
+    public ChangeCall(RequestBudget requestBudget, Members.Request request, long id, long deadlineNanos, boolean isAutomatic) {
         super(requestBudget, 0, deadlineNanos);
+        this.isAutomatic = isAutomatic;
         this.request = request;
         this.id = id;
         this.leaders = new PendingChangeLeaders(id);
@@ -73,7 +80,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
                 request.phase1(),
                 request.phase2(),
                 leaders.isWithdrawn(),
-                request.zones());
+                request.zones(), isAutomatic);
     }
 
     /**
@@ -153,5 +160,14 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     /** {@return why a change waits for a node} */
     public static String reason(int node, long slots) {
         return slots == 0 ? "node " + node + " does not respond" : "node " + node + " still lacks " + slots + " slots";
+    }
+
+    /** {@return a change that has already failed} */
+    public static ChangeCall refused(Members.Request request, PaxosException why) {
+        RequestBudget one = new RequestBudget(1, 0);
+        one.enter(1, 0);
+        ChangeCall call = new ChangeCall(one, request, request.id(), 0);
+        call.refuse(why);
+        return call;
     }
 }

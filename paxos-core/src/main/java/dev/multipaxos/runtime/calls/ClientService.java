@@ -1,5 +1,9 @@
 package dev.multipaxos.runtime.calls;
 
+import java.util.function.BiFunction;
+import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
@@ -59,6 +63,8 @@ public final class ClientService {
     private String diskFull = ""; // why commands are rejected; empty if they are accepted
     private @Nullable MembershipHandler desk;
     private @Nullable AdminHandler operators;
+ private @Nullable BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> discovery;
+ private final Mailbox<? extends CallEvents> mailbox;
     private Map<Integer, String> publishedMembers = Map.of(); // the member addresses that were last sent to clients
     private long publishedInstanceId;
 
@@ -92,6 +98,7 @@ public final class ClientService {
         this.members = members;
         this.execution = parts.execution();
         this.outbox = parts.outbox();
+ this.mailbox = parts.mailbox();
         this.batcher = parts.batcher();
         this.queries = new ClientQueries(settings, members, answerBytesMax, parts);
         this.apply = parts.apply();
@@ -108,6 +115,11 @@ public final class ClientService {
         operators = forOperators;
     }
 
+    /** Sets the handler for nodes that are looking for their cluster. Must be called before the first frame. */
+    public void setDiscovery(BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> by) {
+        discovery = by;
+    }
+
     public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
         Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller));
         try {
@@ -121,6 +133,9 @@ public final class ClientService {
                 outbox.sendToClient(connection, desk.describe(question.id()));
             } else if (desk != null && message instanceof ClientMessage.ChangeMembers change) {
                 onChange(client, change.changeRequest(), frame.length(), leading, leader);
+            } else if (discovery != null && message instanceof ClientMessage.Discover request) {
+                client.operates = true;
+                CompletableFuture<?> unused = discovery.apply(caller, request).thenAccept(response -> ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
             } else if (operators != null && message instanceof ClientMessage.Operate asked) {
                 onOperate(client, asked, operators);
             } else {
@@ -268,7 +283,8 @@ public final class ClientService {
         } else if (command.kind() != Command.Kind.APPLY) {
             return null;
         }
-        int taken = valueBytesMax.getAsInt();
+        if (command.session() == MetadataUpdate.SESSION) { return "session " + command.session() + " is reserved for the members"; }
+ int taken = valueBytesMax.getAsInt();
         if (command.payloadBytes() > taken) {
             return "a command of " + command.payloadBytes() + " bytes is larger than the cluster's limit of " + taken;
         }

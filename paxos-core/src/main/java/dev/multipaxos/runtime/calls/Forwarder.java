@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -140,7 +141,7 @@ public final class Forwarder {
      */
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
-            case APPLY -> execution.problem(node, command.payload());
+            case APPLY -> command.session() == MetadataUpdate.SESSION ? null : execution.problem(node, command.payload());
             case RAISE -> ONLY_A_LEADER;
             case OPEN, KEEP_ALIVE, CLOSE -> null;
         };

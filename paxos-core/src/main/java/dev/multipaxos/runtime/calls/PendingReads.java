@@ -339,4 +339,9 @@ public final class PendingReads {
     public void renew() {
         renews = true;
     }
+
+    /** Enforces the deadline of a task that waits for something other than a read index, and fails it on shutdown. */
+    public void hold(ReadTask task) {
+        ready.add(task);
+    }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.InterruptFlag;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param levels the feature levels that all members support
  * @param members the membership according to the log; null if the membership has never changed
  * @param instanceId the instance id of the cluster
+ * @param metadata the encoded metadata of the library
  * @param application the state that the state machine captured
  */
 public record CapturedState(
@@ -27,8 +29,7 @@ public record CapturedState(
         SessionTable sessions,
         FeatureLevels levels,
         @Nullable Register members,
-        long instanceId,
-        Snapshot application) {
+        long instanceId, Bytes metadata, Snapshot application) {
 
     /**
      * The first slot that the initial members decide. If the membership has changed since then, the new membership is
@@ -63,7 +64,7 @@ public record CapturedState(
         int count = sessions.sessions().size();
         SessionTable.write(
                 new SnapshotPart.Header(
-                        slot, sessions.logTimeMillis(), nowMillis, 1, count, levels, members, instanceId),
+                        slot, sessions.logTimeMillis(), nowMillis, 1, count, levels, members, instanceId, metadata),
                 out);
         SessionTable.write(new SnapshotPart.Configuration(FOUNDING_SLOT, founding), out);
         sessions.writeTo(out);

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
@@ -57,13 +59,15 @@ public final class Execution<C, R> implements SlotExecution {
     private final ClusterFeatureLevels levels;
     private final ChosenMembers members;
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
-    private final StateIdentity identity = new StateIdentity();
+    private final GroupMetadata metadata = new GroupMetadata();
+ private final StateIdentity identity = new StateIdentity(metadata);
     private final Watches watches = new Watches();
     private final LogEvents events;
     private @Nullable DigestAccumulator digestAccumulator; // null while the journal is replayed
     private @Nullable EncodedService<C, R> service; // null unless the state machine is attached as a service
     private @Nullable QueryRunner queryRunner;
-    private volatile int sessionCount;
+    private boolean wasApplied; // whether the current command has reached the state machine
+ private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
     private volatile long timerMillis = LogEvents.NEVER;
@@ -241,13 +245,24 @@ public final class Execution<C, R> implements SlotExecution {
         events.ended(at, sessions.takeEnded());
         events.fire(at);
         command.rewind();
-        while (command.next()) {
+ metadata.logged(slot, chosen.commands().length());
+ for (int index = 0; command.next(); index++) {
+ wasApplied = false;
             at.session = events.visibleSession(command.session());
             execute(at, command, resultSink);
+ if (!wasApplied && command.kind() == Command.Kind.APPLY) { notApplied(slot, index, command); }
             events.ended(at, sessions.takeEnded());
             Thread.interrupted(); // the state machine, a codec or a callback may have left the interrupt flag set
         }
         publish();
+    }
+
+    private void notApplied(long slot, int index, CommandReader command) {
+        if (command.session() == MetadataUpdate.SESSION) {
+            metadata.execute(slot, command.sequence(), command.payload());
+        } else {
+            metadata.skipped(slot, index);
+        }
     }
 
     private static CommandReader read(long slot, Value.Batch chosen) {
@@ -310,7 +325,8 @@ public final class Execution<C, R> implements SlotExecution {
      * would make this replica diverge.
      */
     private Bytes apply(StateMachine.Context at, CommandReader command) {
-        C decoded;
+        wasApplied = true;
+ C decoded;
         try {
             decoded = decode(command.payload());
         } catch (Throwable thrown) {
@@ -401,7 +417,7 @@ public final class Execution<C, R> implements SlotExecution {
      */
     public CapturedState capture(long slot) {
         return new CapturedState(
-                slot, sessions.capture(), levels.now(), members.changed(), identity.instanceId(), snapshot(slot));
+                slot, sessions.capture(), levels.now(), members.changed(), identity.instanceId(), metadata.encode(), snapshot(slot));
     }
 
     private Snapshot snapshot(long slot) {
@@ -439,6 +455,7 @@ public final class Execution<C, R> implements SlotExecution {
         members.restore(header.register());
         members.forgetStored();
         identity.snapshotRestored(header.instanceId());
+ metadata.restore(header.slot(), header.metadata());
         try {
             if (durable == null) {
                 stateMachine.restore(in);
@@ -605,7 +622,10 @@ public final class Execution<C, R> implements SlotExecution {
         return levels;
     }
 
-    /** {@return the cluster that the state belongs to} */
+    /** {@return the assigned node ids and the cursors of the change feed} */
+ public GroupMetadata metadata() { return metadata; }
+
+ /** {@return the cluster that the state belongs to} */
     public StateIdentity identity() {
         return identity;
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.FeatureLevels;
@@ -21,6 +22,12 @@ public final class StateIdentity {
     private long storageId; // 0 until bindTo is called
     private long clusterId;
     private @Nullable StoreBinding stored;
+    private final GroupMetadata metadata;
+
+    /** The metadata is stored in the same entry as the identity, because earlier versions reject unknown entries. */
+    StateIdentity(GroupMetadata metadata) {
+        this.metadata = metadata;
+    }
 
     /** {@return the {@link InstanceId} of the applied state} */
     public long instanceId() {
@@ -60,12 +67,13 @@ public final class StateIdentity {
 
     /** Reads the binding from the entries of a store that holds the given slot. */
     void storeOpened(long slot, List<Entry> entries) throws WireException {
-        for (Entry entry : entries) {
+ Bytes storedMetadata = Bytes.EMPTY;
+ for (Entry entry : entries) {
             Bytes value = entry.value();
             if (value != null && entry.key().equals(ClusterFeatureLevels.KEY)) {
                 stored = StoreBinding.decode(value);
-            }
-        }
+ storedMetadata = StoreBinding.metadata(value); } }
+ metadata.restore(Math.max(0, slot), storedMetadata);
         StoreBinding binding = stored;
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
@@ -86,14 +94,14 @@ public final class StateIdentity {
         StoreBinding binding = stored;
         long id = instanceId;
         boolean isCurrent = binding != null && binding.instanceId() == id && id != InstanceId.PENDING;
-        if (storageId == 0 || (isCurrent && !levelsChanged)) {
+        if (storageId == 0 || (!metadata.takeChanged() && isCurrent && !levelsChanged)) {
             return changed;
         }
         binding = new StoreBinding(storageId, clusterId, id, slot);
         stored = binding;
         List<Entry> all = new ArrayList<>(changed);
         all.removeIf(entry -> entry.key().equals(ClusterFeatureLevels.KEY));
-        all.add(new Entry(ClusterFeatureLevels.KEY, binding.encode(levels)));
+        all.add(new Entry(ClusterFeatureLevels.KEY, StoreBinding.withMetadata(binding.encode(levels), metadata.encode())));
         return all;
     }
 }

@@ -1,5 +1,9 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.membership.AutomaticJoin;
+import dev.multipaxos.runtime.membership.DiscoveryService;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
+import org.jspecify.annotations.Nullable;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
@@ -137,6 +141,7 @@ public final class GroupAssembly {
     private final AdmissionControl admissionControl;
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
+ private final @Nullable AutomaticJoin automaticJoin;
 
     /**
      * Assembles a member.
@@ -316,6 +321,13 @@ public final class GroupAssembly {
                 leadership,
                 admissionControl.disks(),
                 clock);
+        MetadataProposer metadata = new MetadataProposer(execution.metadata(), leadership, handshake, reads, requestBudget, clock,
+                identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
+        automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
+        if (!start.address().isEmpty()) {
+            String cluster = start.cluster().isEmpty() ? identity.founding().name() : start.cluster();
+            clients.setDiscovery(new DiscoveryService(cluster, identity, changes, handshake, founding, connected, metadata, clock)::respond);
+        }
         clients.setHandlers(
                 changes,
                 new AdminService(
@@ -796,7 +808,10 @@ public final class GroupAssembly {
         return membershipMonitor;
     }
 
-    MemberRequests memberRequests() {
+    /** {@return the task that makes this node a member; null unless the node joins automatically} */
+ public @Nullable AutomaticJoin automaticJoin() { return automaticJoin; }
+
+ MemberRequests memberRequests() {
         return memberRequests;
     }
 

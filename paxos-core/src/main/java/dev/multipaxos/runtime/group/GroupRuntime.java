@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -413,7 +414,8 @@ public final class GroupRuntime<C, R> {
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the view was published at the last tick, so it may lag
-        return NodeStatus.builder()
+        AutomaticJoin join = assembly.automaticJoin();
+ return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
                 .role(why == null ? view.role() : Role.STOPPED)
@@ -456,7 +458,7 @@ public final class GroupRuntime<C, R> {
                         Instant.ofEpochMilli(time.currentTimeMillis())))
                 .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
-                .ownVersion(settings.version())
+                .ownVersion(settings.version()).joining(join == null || why != null ? "" : join.progress())
                 .valueBytes(assembly.valueBytesMax())
                 .origin(
                         identity.founding().origin() == null

@@ -1,5 +1,8 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.startup.ClusterDiscovery;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
@@ -76,6 +79,18 @@ public final class HostRuntime {
         this.threads = new NodeThreads(parts.self(), parts.settings().loader());
         loop.catalog().checkRole();
         loop.groupReconciler().follow();
+    }
+
+    /** Starts a host like {@link #start}, but in the background if the host must first find its cluster. */
+    public static Launcher<HostRuntime> launch(HostSettings settings) {
+        JoinConfig join = settings.joinConfig();
+        if (join == null || !join.isAutomatic()) {
+            return Launcher.of(start(settings));
+        }
+        return Launcher.start(
+                new ClusterDiscovery.Settings("host", BootstrapConfig.CATALOG, join, settings.bind(), settings.limits(), settings.isWitness()),
+                settings.storage(), settings.transport(),
+                new Launcher.Steps<>(found -> start(settings.identified(found.node(), found.join(), found.transport())), settings.listener()::stopped, () -> {}));
     }
 
     /**

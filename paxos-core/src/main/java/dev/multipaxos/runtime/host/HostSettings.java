@@ -61,4 +61,9 @@ public record HostSettings(
     Retention nodeRetention() {
         return retention.withSnapshotEveryBytes(0).withUnverifiedSnapshotLogBytes(0);
     }
+
+    /** {@return a copy for a host that has found its cluster} */
+    HostSettings identified(int id, JoinConfig join, Transport running) {
+        return new HostSettings(id, membership, join, bind, storage, running, timing, limits, retention, version, types, groupsMax, listener, loader, zone, isWitness);
+    }
 }

@@ -105,6 +105,9 @@ final class HostTransport implements Transport {
     }
 
     @Override
+ public int certifiedNode() throws IOException { return transport.certifiedNode(); }
+
+ @Override
     public CertificateStatus certificateStatus() {
         return transport.certificateStatus();
     }
@@ -181,7 +184,7 @@ final class HostTransport implements Transport {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;
             try {
                 ClientMessage message = ClientCodec.decode(frame);
-                if (message instanceof ClientMessage.Describe) {
+                if (message instanceof ClientMessage.Describe || message instanceof ClientMessage.Discover) {
                     catalog.onClient(connection, caller, frame);
                     catalog.onBurstEnd();
                 } else {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.journal;
 
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -76,7 +77,7 @@ public final class HistoryWriter implements AutoCloseable {
         snapshotSlot = old.slot();
         snapshot = storage.snapshots().create(founding.group(), snapshotSlot);
         continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Header(
-                old.slot(), old.logTimeMillis(), old.writtenMillis(), 1, old.sessions(), old.levels(), null)));
+                old.slot(), old.logTimeMillis(), old.writtenMillis(), 1, old.sessions(), old.levels(), null, InstanceId.UNKNOWN, old.metadata())));
         continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Configuration(1, founding)));
     }
 

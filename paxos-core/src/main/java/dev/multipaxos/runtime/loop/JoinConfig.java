@@ -13,17 +13,38 @@ import java.util.List;
  * @param contacts the member addresses, as reported by one of the members
  * @param seeds the addresses of the nodes that are asked about the cluster, {@code host:port}
  * @param zone this node's zone; empty if none is configured
+ * @param cluster the name of the cluster if the node bootstraps or joins automatically; otherwise empty
  */
 public record JoinConfig(
-        String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone) {
+        String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone, String cluster) {
     /** Copies the lists. */
     public JoinConfig {
         contacts = List.copyOf(contacts);
         seeds = List.copyOf(seeds);
     }
 
+    /** Creates the settings of a node that is added by an explicit membership change. */
+    public JoinConfig(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone) {
+        this(address, foundingRecord, contacts, seeds, zone, "");
+    }
+
     /** Creates settings without a zone. */
     public JoinConfig(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds) {
         this(address, foundingRecord, contacts, seeds, "");
+    }
+
+    /** {@return whether the node bootstraps or joins automatically} */
+    public boolean isAutomatic() {
+        return !cluster.isEmpty();
+    }
+
+    /** {@return a copy for a node that has found its cluster} */
+    public JoinConfig found(Bytes record, List<Contact> reported) {
+        return new JoinConfig(address, record, reported, seeds, zone, cluster);
+    }
+
+    /** {@return a copy with another zone} */
+    public JoinConfig inZone(String other) {
+        return new JoinConfig(address, foundingRecord, contacts, seeds, other, cluster);
     }
 }

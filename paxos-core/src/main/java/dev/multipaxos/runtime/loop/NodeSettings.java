@@ -77,4 +77,9 @@ public record NodeSettings<C, R>(
                 .findFirst()
                 .orElseThrow();
     }
+
+    /** {@return a copy for a node that has found its cluster} */
+    public NodeSettings<C, R> identified(int id, JoinConfig join, Transport running) {
+        return new NodeSettings<>(id, group, membership, bind, storage, running, timing, limits, retention, version, forcesOnLoop, forgetsRefusal, listener, stateMachine, commands, answers, join, priority);
+    }
 }

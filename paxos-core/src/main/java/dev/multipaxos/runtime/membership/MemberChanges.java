@@ -188,8 +188,9 @@ public final class MemberChanges implements MembershipHandler {
         }
     }
 
-    private ChangeStatus lead(ChangeRequest changeRequest) {
+    private ChangeStatus lead(ChangeRequest requested) {
         Register register = replica.register();
+        ChangeRequest changeRequest = requested.automatic() ? joins().resolve(requested, register) : requested;
         long slot = register.slotOf(changeRequest.change());
         if (slot != 0) {
             wanted.remove(changeRequest.change());
@@ -201,6 +202,10 @@ public final class MemberChanges implements MembershipHandler {
         if (problem != null) {
             return refuse(changeRequest, problem);
         }
+        String obstacle = changeRequest.automatic() ? joins().obstacle(changeRequest, register) : "";
+        if (!obstacle.isEmpty()) {
+            return refuse(changeRequest, obstacle); // The node asks again, and other changes can run meanwhile.
+        }
         wanted.put(changeRequest.change(), clock.nowNanos());
         if (!isFirst(changeRequest)) {
             return waiting(changeRequest, 0, 0, "another membership change is ahead of this one");
@@ -209,6 +214,10 @@ public final class MemberChanges implements MembershipHandler {
                     changeRequest, 0, 0, "the membership change in slot " + register.version() + " is not settled yet");
         }
         return propose(register, changeRequest);
+    }
+
+    private JoinRules joins() {
+        return new JoinRules(identity, parts.addresses(), parts.connected().get(), node -> storage(replica.register(), node));
     }
 
     private ChangeStatus refuse(ChangeRequest changeRequest, String problem) {
@@ -329,8 +338,8 @@ public final class MemberChanges implements MembershipHandler {
         List<Voter> voters = new ArrayList<>();
         Set<String> zones = new HashSet<>();
         for (int node : nodes) {
-            long storage = storage(register, node);
-            if (storage == 0) {
+            long storage = changeRequest.automatic() ? joins().storage(node) : storage(register, node);
+ if (storage == 0) {
                 return waiting(changeRequest, node, 0, reason(node, 0));
             }
             String zone = countsZones(register, changeRequest) ? zone(register.members(), node) : "";

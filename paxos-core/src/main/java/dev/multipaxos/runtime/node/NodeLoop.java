@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
@@ -38,6 +39,7 @@ public final class NodeLoop implements Job {
     private final ApplyWakeupPolicy applyWakeup;
     private final SeedCheck seedCheck;
     private final SeedSearch seeds;
+ private final @Nullable AutomaticJoin automaticJoin;
     private final MembershipMonitor members;
     private final IsolationDetector isolationDetector;
     private final LeaderPriority leaderPriority;
@@ -78,7 +80,8 @@ public final class NodeLoop implements Job {
                 parts.addresses().contacts(),
                 parts.mailbox(),
                 now);
-        this.members = parts.membershipMonitor();
+        this.automaticJoin = parts.automaticJoin();
+ this.members = parts.membershipMonitor();
         this.isolationDetector = new IsolationDetector(
                 settings,
                 new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected),
@@ -157,6 +160,7 @@ public final class NodeLoop implements Job {
         isolationDetector.sweep(loop.lastFrameNanos());
         leaderPriority.sweep(nowNanos);
         disks.sweep();
+ if (automaticJoin != null) { automaticJoin.sweep(nowNanos); }
         if (health != null) {
             health.logIfDue(nowNanos);
         }

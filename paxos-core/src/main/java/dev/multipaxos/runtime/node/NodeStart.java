@@ -1,5 +1,8 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.runtime.startup.ClusterDiscovery;
+import dev.multipaxos.runtime.startup.Launcher;
+import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
@@ -30,6 +33,22 @@ import org.slf4j.LoggerFactory;
 public final class NodeStart {
 
     private NodeStart() {}
+
+    /** Starts a node like {@link #start}, but in the background if the node must first find its cluster. */
+    public static <C, R> Launcher<NodeRuntime<C, R>> launch(NodeSettings<C, R> settings) {
+        JoinConfig join = settings.joinConfig();
+        if (join == null || !join.isAutomatic()) {
+            return Launcher.of(start(settings));
+        }
+        return Launcher.start(
+                new ClusterDiscovery.Settings("node", settings.group(), join, settings.bind(), settings.limits(), settings.stateMachine() instanceof Stateless),
+                settings.storage(), settings.transport(),
+                new Launcher.Steps<>(found -> start(settings.identified(found.node(), found.join(), found.transport())), settings.listener()::stopped, () -> {
+                    if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
+                        Resources.close(managed, "the state machine");
+                    }
+                }));
+    }
 
     /**
      * Starts a node. A pending interrupt of the calling thread is deferred until the start ends. Application code runs
@@ -106,7 +125,7 @@ public final class NodeStart {
     public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> configured) throws IOException {
         checkLibraries(configured);
         JoinConfig joinConfig = configured.joinConfig();
-        return joinConfig == null || joinConfig.foundingRecord().length() > 0
+        return joinConfig == null || (joinConfig.foundingRecord().length() > 0 && !joinConfig.isAutomatic())
                 ? configured
                 : ClusterJoin.complete(configured, joinConfig);
     }

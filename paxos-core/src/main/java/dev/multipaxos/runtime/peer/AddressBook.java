@@ -108,9 +108,10 @@ public final class AddressBook {
         publish();
     }
 
-    /** Handles a lost connection, and forgets the node if it was removed. */
+    /** Handles a lost connection, and forgets the node if it was removed or has abandoned its join. */
     public void lost(int node) {
-        if (node != self && register.isRemoved(node)) {
+        Contact contact = contacts.get(node);
+ if (node != self && (register.isRemoved(node) || (contact != null && isAbandoned(contact)))) {
             contacts.remove(node);
             if (connectedAddresses.remove(node) != null) {
                 transport.disconnect(node);
@@ -171,5 +172,18 @@ public final class AddressBook {
     /** Records several reported addresses. */
     public void learnAll(Collection<Contact> reported) {
         reported.forEach(this::learn);
+    }
+
+    /** {@return the other known nodes that have the same address as the given node, ascending} */
+    public List<Integer> sharingAddressWith(int node) {
+        Contact own = contacts.get(node);
+        return own == null || own.address().isEmpty() ? List.of()
+                : contacts.values().stream().filter(other -> other.node() != node && isSame(other.address(), own.address())).map(Contact::node).toList();
+    }
+
+    /** {@return whether a node never became a member, and a member with a later id has taken over its address} */
+    private boolean isAbandoned(Contact contact) {
+        return !register.isMember(contact.node())
+                && contacts.tailMap(contact.node(), false).values().stream().anyMatch(later -> register.isMember(later.node()) && isSame(later.address(), contact.address()));
     }
 }

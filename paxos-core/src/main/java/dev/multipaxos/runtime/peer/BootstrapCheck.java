@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
@@ -63,8 +64,9 @@ public record BootstrapCheck(
         try {
             BootstrapConfig record = BootstrapConfigCodec.decode(stored);
             checkKind(settings, record);
-            asWritten = asWritten.withOrigin(record.origin()); // The origin is not configured at startup.
-            configured = configured.withOrigin(record.origin());
+            // member(…) configures neither the origin nor the name.
+ asWritten = asWritten.withOrigin(record.origin()).withName(record.name());
+            configured = configured.withOrigin(record.origin()).withName(record.name());
             return new BootstrapCheck(record, stored, record.equals(asWritten) ? record : configured, asWritten);
         } catch (WireException e) {
             throw new StorageException(
@@ -248,7 +250,8 @@ public record BootstrapCheck(
                 found.add(what + " " + left + " " + atOne + ", " + right + " " + atOther);
             }
         };
-        differ.compare("group", one.group(), other.group());
+        differ.compare("cluster name", PeerText.quoted(one.name()), PeerText.quoted(other.name()));
+ differ.compare("group", one.group(), other.group());
         differ.compare("Limits.alpha", one.alpha(), other.alpha());
         differ.compare("Limits.valueBytes", one.valueBytesMax(), other.valueBytesMax());
         differ.compare("Limits.frameBytes", one.frameBytesMax(), other.frameBytesMax());

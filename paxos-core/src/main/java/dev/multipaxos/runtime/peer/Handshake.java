@@ -529,4 +529,9 @@ public final class Handshake {
     private static String hex(long id) {
         return Long.toHexString(id);
     }
+
+    /** {@return whether this node knows a storage id of a peer} */
+    public boolean hasMet(int node) {
+        return storages.containsKey(node);
+    }
 }

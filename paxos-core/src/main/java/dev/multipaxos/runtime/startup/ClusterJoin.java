@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.startup;
 
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
@@ -44,6 +46,7 @@ public final class ClusterJoin {
 
     private final NodeSettings<?, ?> settings;
     private final JoinConfig joinConfig;
+ private volatile String responder = ""; // a seed that has described the cluster
 
     private ClusterJoin(NodeSettings<?, ?> settings, JoinConfig joinConfig) {
         this.settings = settings;
@@ -68,8 +71,10 @@ public final class ClusterJoin {
         try {
             if (stored.length() > 0) {
                 int node = settings.node() == 0 ? settings.storage().node() : settings.node();
-                return with(settings, node, settings.transport(), joinConfig, stored, List.of());
-            }
+                checkName(settings, joinConfig, BootstrapConfigCodec.decode(stored).name());
+ return with(settings, node, settings.transport(), joinConfig, stored, List.of());
+            } else if (joinConfig.isAutomatic()) {
+ return with(settings, settings.node(), settings.transport(), joinConfig, joinConfig.foundingRecord(), joinConfig.contacts()); }
             return new ClusterJoin(settings, joinConfig).ask(settings);
         } catch (WireException e) {
             throw new IOException(
@@ -77,12 +82,33 @@ public final class ClusterJoin {
         }
     }
 
+    private static void checkName(NodeSettings<?, ?> settings, JoinConfig joinConfig, String stored) throws IOException {
+        if (joinConfig.isAutomatic() && !stored.isEmpty() && !stored.equals(joinConfig.cluster())) {
+            throw new IOException(settings.storage() + " belongs to cluster " + PeerText.quoted(stored) + ", but cluster(…) names " + PeerText.quoted(joinConfig.cluster())
+                    + ". Correct the name or the directory; a cluster cannot be renamed");
+        }
+    }
+
+    /**
+     * Chooses the id in the node's certificate, or else an id that the log assigns. If the cluster has no leader or
+     * runs an earlier version, the id is the next free one, which another new node may choose too.
+     */
+    private int chooseId(Transport transport, ClientMessage.Description cluster) throws IOException {
+        int certified = settings.transport().certifiedNode();
+        if (certified != 0) {
+            return certified;
+        }
+        DiscoveryResponse response = new DiscoveryRequests(transport, settings.group()).send(responder, true).join().response();
+        return response instanceof DiscoveryResponse.Initialized member && member.assigned() != 0 && member.view().foundingRecord().equals(cluster.foundingRecord())
+                ? member.assigned() : free(cluster);
+    }
+
     private <C, R> NodeSettings<C, R> ask(NodeSettings<C, R> raw) throws IOException {
         EarlyTransport transport =
-                new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes());
-        try {
+                new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes(), null);
+ try {
             ClientMessage.Description cluster = ask(transport);
-            int node = raw.node() == 0 ? free(cluster) : raw.node();
+            int node = raw.node() == 0 ? chooseId(transport, cluster) : raw.node();
             Register register = cluster.register();
             if (register.named().containsAll(node, node)) {
                 throw new IOException("node id " + node + " is taken: "
@@ -103,7 +129,7 @@ public final class ClusterJoin {
     }
 
     /** Returns an id that is not used by any current member, former member or other known node. */
-    private static int free(ClientMessage.Description cluster) {
+    public static int free(ClientMessage.Description cluster) {
         Register register = cluster.register();
         long highest = register.named().last(register.named().count() - 1);
         for (Contact contact : cluster.contacts()) {
@@ -154,7 +180,8 @@ public final class ClusterJoin {
                 public void answered(Bytes frame) {
                     try {
                         if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
-                            described.complete(answer);
+                            responder = seed;
+ described.complete(answer);
                         } else {
                             failed(seed + " sent an unexpected response");
                         }
@@ -225,7 +252,7 @@ public final class ClusterJoin {
                 raw.stateMachine(),
                 raw.commands(),
                 raw.answers(),
-                new JoinConfig(joinConfig.address(), foundingRecord, contacts, joinConfig.seeds(), joinConfig.zone()),
+                joinConfig.found(foundingRecord, contacts),
                 raw.priority());
     }
 

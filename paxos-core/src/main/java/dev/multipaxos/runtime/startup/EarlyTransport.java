@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transport that starts before its node, because a joining node must query the seeds (the addresses of running
- * members) before it can open its storage. Incoming connections are refused until the node has started.
+ * members) before it can open its storage. Until the node has started, only nodes that are looking for their cluster
+ * may connect.
  */
 public final class EarlyTransport implements Transport {
 
@@ -20,21 +21,25 @@ public final class EarlyTransport implements Transport {
     /**
      * Starts the underlying transport.
      *
+     * @param responder handles connections until the node has started; null to refuse them all
      * @throws IOException if {@link Transport#start} fails; the caller then need not close the transport
      */
-    EarlyTransport(Transport transport, String bind, int frameBytesMax) throws IOException {
+    EarlyTransport(Transport transport, String bind, int frameBytesMax, @Nullable DiscoveryResponder responder) throws IOException {
         this.transport = transport;
-        this.deferredReceiver = new DeferredReceiver(bind);
+        this.deferredReceiver = new DeferredReceiver(bind, transport, responder);
         this.port = transport.start(bind, frameBytesMax, deferredReceiver);
     }
 
     @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) {
-        deferredReceiver.receiver = receiver;
+        synchronized (deferredReceiver) { // Waits for a response in progress, because only one thread may send.
+ deferredReceiver.receiver = receiver; }
         return port;
     }
 
-    @Override
+    int port() { return port; }
+
+ @Override
     public void connect(int node, String address) {
         transport.connect(node, address);
     }
@@ -97,9 +102,12 @@ public final class EarlyTransport implements Transport {
     /** Refuses connections until the node has started, and then forwards all events to the node. */
     private static final class DeferredReceiver implements Receiver {
         private final String bind;
+ private final Transport transport;
+ private final @Nullable DiscoveryResponder responder;
         private volatile @Nullable Receiver receiver;
 
-        DeferredReceiver(String bind) {
+        DeferredReceiver(String bind, Transport transport, @Nullable DiscoveryResponder responder) {
+ this.transport = transport; this.responder = responder;
             this.bind = bind;
         }
 
@@ -114,13 +122,15 @@ public final class EarlyTransport implements Transport {
         @Override
         public Bytes hello(int node) {
             Receiver now = receiver;
-            return now == null ? Bytes.EMPTY : now.hello(node);
+            if (now == null) { return responder == null ? Bytes.EMPTY : responder.hello(); }
+ return now.hello(node);
         }
 
         @Override
         public Verdict onHello(int dialled, String remote, Bytes hello) {
             Receiver now = receiver;
-            return now == null
+            if (now == null && responder != null) { return responder.judge(hello); }
+ return now == null
                     ? Verdict.refused("the node at " + bind + " is starting; try again")
                     : now.onHello(dialled, remote, hello);
         }
@@ -137,12 +147,20 @@ public final class EarlyTransport implements Transport {
 
         @Override
         public void onClient(long connection, Bytes frame) {
-            receiver().onClient(connection, frame);
+            onClient(connection, Caller.ANYBODY, frame);
         }
 
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
-            receiver().onClient(connection, caller, frame);
+            if (receiver != null || !respondEarly(connection)) { receiver().onClient(connection, caller, frame); } }
+
+        private synchronized boolean respondEarly(long connection) {
+            if (receiver != null || responder == null) {
+                return false;
+            }
+            transport.sendToClient(connection, responder.response(), Bytes.EMPTY);
+            transport.flush();
+            return true;
         }
 
         @Override
@@ -155,7 +173,7 @@ public final class EarlyTransport implements Transport {
 
         @Override
         public void onClientClosed(long connection) {
-            receiver().onClientClosed(connection);
+            if (receiver != null) { receiver().onClientClosed(connection); }
         }
 
         @Override

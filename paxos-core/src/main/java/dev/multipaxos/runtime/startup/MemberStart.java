@@ -18,6 +18,7 @@ import java.util.List;
  * @param zone the member's zone; empty if it has none
  * @param priority the leader priority
  * @param forgetsRefusal whether to start even if the storage records that the other members refused it
+ * @param cluster the name of the cluster if the member joins automatically; otherwise empty
  */
 public record MemberStart(
         BootstrapCheck bootstrap,
@@ -26,7 +27,7 @@ public record MemberStart(
         String address,
         String zone,
         int priority,
-        boolean forgetsRefusal) {
+        boolean forgetsRefusal, String cluster) {
 
     /**
      * Describes the start of a member that has its own address and storage.
@@ -42,11 +43,11 @@ public record MemberStart(
                 settings.address(),
                 settings.zone(),
                 settings.priority(),
-                settings.forgetsRefusal());
+                settings.forgetsRefusal(), join == null ? "" : join.cluster());
     }
 
     /** Describes the start of a member whose bootstrap configuration is derived from a host's catalog. */
     public static MemberStart of(BootstrapConfig bootstrap) {
-        return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false);
+        return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false, "");
     }
 }

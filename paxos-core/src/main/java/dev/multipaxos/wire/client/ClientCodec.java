@@ -206,7 +206,9 @@ public final class ClientCodec {
     }
 
     private static DecodedHeader ofMembers(ClientMessage message) {
-        if (message instanceof ClientMessage.Describe question) {
+        if (message instanceof ClientMessage.Discover request) { return DiscoveryFields.of(request);
+ } else if (message instanceof ClientMessage.Discovered discovered) { return DiscoveryFields.of(discovered.response());
+ } else if (message instanceof ClientMessage.Describe question) {
             return new DecodedHeader(
                     ClientHead.DESCRIBE_FIELD_NUMBER,
                     MembersProto.Describe.newBuilder().setId(question.id()).build());
@@ -315,9 +317,9 @@ public final class ClientCodec {
     private static ClientMessage readOfMembers(int kind, CodedInputStream in) throws IOException {
         switch (kind) {
             case ClientHead.DESCRIBE_FIELD_NUMBER -> {
-                return new ClientMessage.Describe(
-                        HeaderFields.readMessage(in, DESCRIBE).getId());
-            }
+                MembersProto.Describe request = HeaderFields.readMessage(in, DESCRIBE);
+ return request.hasDiscover() ? new ClientMessage.Discover(request.getDiscover().getWantsId()) : new ClientMessage.Describe(request.getId()); }
+ case ClientHead.DISCOVERED_FIELD_NUMBER -> { return new ClientMessage.Discovered(DiscoveryFields.readResponse(in)); }
             case ClientHead.DESCRIPTION_FIELD_NUMBER -> {
                 MembersProto.Description answer = HeaderFields.readMessage(in, DESCRIPTION);
                 return new ClientMessage.Description(

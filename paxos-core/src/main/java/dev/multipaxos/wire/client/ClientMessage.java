@@ -152,6 +152,21 @@ public sealed interface ClientMessage {
     record Describe(long id) implements ClientMessage {}
 
     /**
+     * Asks a node whether it belongs to a cluster. The response is a {@link Discovered}, or a {@link Description} from
+     * an earlier version.
+     *
+     * @param wantsId whether the responder should have the log assign a node id to the sender
+     */
+    record Discover(boolean wantsId) implements ClientMessage {}
+
+    /**
+     * The response to {@link Discover}.
+     *
+     * @param response the state of the responder
+     */
+    record Discovered(DiscoveryResponse response) implements ClientMessage {}
+
+    /**
      * The response to {@link Describe}.
      *
      * @param id the request id

@@ -142,8 +142,14 @@ public sealed interface Hello {
      * @param group the group id
      * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator sets this,
      *     because it does not know whether an address belongs to a node or a host
+     * @param discovers whether the sender is a node that is looking for its cluster
      */
-    record Client(int version, long cluster, int group, boolean acceptsHosts) implements Hello {
+    record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) implements Hello {
+        /** Creates the handshake of a client or an operator. */
+        public Client(int version, long cluster, int group, boolean acceptsHosts) {
+            this(version, cluster, group, acceptsHosts, false);
+        }
+
         /** Creates a handshake that only the members of the given group accept. */
         public Client(int version, long cluster, int group) {
             this(version, cluster, group, false);

@@ -25,6 +25,7 @@ public sealed interface SnapshotPart {
      * @param levels the feature levels that all members support
      * @param register the membership state at that slot; null if the members are still the initial ones
      * @param instanceId the {@link InstanceId} of the cluster that wrote the snapshot
+     * @param metadata the encoded {@link StoredMetadata}; empty if there is none
      */
     record Header(
             long slot,
@@ -34,8 +35,12 @@ public sealed interface SnapshotPart {
             int sessions,
             FeatureLevels levels,
             @Nullable Register register,
-            long instanceId)
-            implements SnapshotPart {
+            long instanceId, Bytes metadata) implements SnapshotPart {
+        /** Creates a header without metadata. */
+        public Header(long slot, long logTimeMillis, long writtenMillis, int configurations, int sessions, FeatureLevels levels, @Nullable Register register, long instanceId) {
+            this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, instanceId, Bytes.EMPTY);
+        }
+
 
         /** Creates the header of a snapshot whose instance id is unknown. */
         public Header(

@@ -1,0 +1,37 @@
+package dev.multipaxos.runtime.leadership;
+
+import java.util.function.BooleanSupplier;
+import dev.multipaxos.runtime.calls.Call;
+import dev.multipaxos.runtime.execution.ReadTask;
+import dev.multipaxos.wire.client.ReadTerms;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.StateMachine;
+/**
+ * A call of the library that waits in {@link dev.multipaxos.runtime.calls.PendingReads#hold}, which enforces its
+ * deadline and calls {@link #onWaiting} periodically.
+ *
+ * @param <T> the result type
+ */
+public abstract class HeldCall<T> extends Call<T> implements ReadTask {
+    private static final ReadTerms TERMS = new ReadTerms(ReadTerms.Guarantee.LOCAL);
+
+    /** The caller must have entered the budget for one call. */
+    protected HeldCall(RequestBudget requestBudget, long deadlineNanos) {
+        super(requestBudget, 0, deadlineNanos);
+    }
+
+    @Override
+    public final ReadTerms terms() {
+        return TERMS;
+    }
+
+    @Override
+    public final void expire(String why) {
+        expire();
+    }
+
+    @Override
+    public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
+        return true;
+    }
+}

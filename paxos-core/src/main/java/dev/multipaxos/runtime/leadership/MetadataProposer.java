@@ -1,0 +1,97 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.wire.Command;
+import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import java.util.SplittableRandom;
+import dev.multipaxos.runtime.loop.TurnClock;
+/**
+ * Proposes updates of the library's metadata through the leader, and resends them until this node has executed them.
+ * An update belongs to no session, so it may be executed more than once. Owned by the event loop.
+ */
+public final class MetadataProposer {
+    private static final long RESEND_NANOS = 1_000_000_000;
+
+    private final GroupMetadata metadata;
+    private final Leadership leadership;
+    private final Handshake handshake;
+    private final PendingReads reads;
+    private final RequestBudget requestBudget;
+    private final TurnClock clock;
+    private long lastToken;
+
+    /** The seed must differ between all runs of all members, so that they use different tokens. */
+    public MetadataProposer(GroupMetadata metadata, Leadership leadership, Handshake handshake, PendingReads reads, RequestBudget requestBudget, TurnClock clock, long seed) {
+        this.metadata = metadata;
+        this.leadership = leadership;
+        this.handshake = handshake;
+        this.reads = reads;
+        this.requestBudget = requestBudget;
+        this.clock = clock;
+        this.lastToken = new SplittableRandom(seed).nextLong() >>> 2;
+    }
+
+    /** {@return why no update can be proposed now; empty if one can} */
+    public String problem() {
+        if (leadership.leader() == 0) {
+            return "no leader is known";
+        }
+        return leadership.isLeading() || handshake.levels(leadership.leader()).covers(FeatureLevels.METADATA) ? ""
+                : "the leader, node " + leadership.leader() + ", runs a library below feature level 10: upgrade it";
+    }
+
+    /** {@return the last assigned node id after the update} The future completes on any thread of the node. */
+    public CompletableFuture<Integer> propose(MetadataUpdate update, long deadlineNanos) {
+        if (!requestBudget.enter(1, 0)) {
+            return CompletableFuture.failedFuture(new PaxosException.Overloaded("too many calls are pending (Limits.pendingCalls); try again later"));
+        }
+        Proposal proposal = new Proposal(update.toCommand(++lastToken), deadlineNanos);
+        proposal.begin();
+        return proposal.future();
+    }
+
+    private final class Proposal extends HeldCall<Integer> {
+        private final Command command;
+        private int sentTo;
+        private long sentNanos;
+
+        Proposal(Command command, long deadlineNanos) {
+            super(requestBudget, deadlineNanos);
+            this.command = command;
+        }
+
+        void begin() {
+            metadata.await(command.sequence(), this::succeed);
+            reads.hold(this);
+            onWaiting(clock.nowNanos());
+        }
+
+        @Override
+        public void deliverTo(CallEvents loop) {
+            begin();
+        }
+
+        @Override
+        public void onWaiting(long nowNanos) {
+            boolean isDue = sentTo != leadership.leader() || nowNanos - sentNanos >= RESEND_NANOS;
+            if (isDue && problem().isEmpty()) {
+                sentTo = leadership.leader();
+                sentNanos = nowNanos;
+                leadership.send(command, null);
+            }
+        }
+
+        @Override
+        public void expire() {
+            metadata.takeWaiter(command.sequence());
+            fail(new PaxosException.OutcomeUnknown(problem().isEmpty() ? "the leader did not commit the request in time" : problem()));
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package dev.multipaxos.runtime.metadata;
+
+import dev.multipaxos.bytes.Bytes;
+import java.util.function.IntConsumer;
+import java.util.List;
+import java.util.Map;
+import dev.multipaxos.wire.MetadataUpdate;
+import org.jspecify.annotations.Nullable;
+import dev.multipaxos.wire.stored.StoredCursor;
+import dev.multipaxos.wire.stored.StoredMetadata;
+import java.util.TreeMap;
+import dev.multipaxos.wire.WireException;
+/**
+ * Executes {@link MetadataUpdate}s, and holds their result: the last assigned node id and the cursors of the change
+ * feed. The safety of the protocol does not depend on this state, because earlier versions do not keep it. The apply
+ * thread changes the state, and any thread may read it.
+ */
+public final class GroupMetadata {
+    /** The maximum number of cursors of a group. */
+    public static final int CURSORS_MAX = 64;
+
+    /** The approximate size of a slot's records in the journal, without the commands. */
+    private static final int SLOT_OVERHEAD_BYTES = 64;
+
+    private static final class OpenCursor {
+        StoredCursor stored;
+        long unmarkedBytes;
+
+        OpenCursor(StoredCursor stored) {
+            this.stored = stored;
+        }
+    }
+
+    private final Map<String, OpenCursor> cursors = new TreeMap<>();
+    private final Map<Long, IntConsumer> waiters = new TreeMap<>();
+    private final SkippedCommands skipped = new SkippedCommands();
+    private int lastNodeId;
+    private boolean isChanged; // Only the apply thread uses this field.
+
+    /** Registers a listener for the update with a token. It receives the last assigned node id on the apply thread. */
+    public synchronized void await(long token, IntConsumer executed) {
+        waiters.put(token, executed);
+    }
+
+    /** Unregisters the listener for a token, and returns it. */
+    public synchronized @Nullable IntConsumer takeWaiter(long token) {
+        return waiters.remove(token);
+    }
+
+    /** Executes an update. An update that cannot be decoded has no effect, just as in earlier versions. */
+    public void execute(long slot, long token, Bytes payload) {
+        try {
+            execute(slot, MetadataUpdate.decode(payload));
+        } catch (WireException e) {
+            return;
+        }
+        IntConsumer waiter = takeWaiter(token);
+        if (waiter != null) {
+            waiter.accept(lastNodeId);
+        }
+    }
+
+    private synchronized void execute(long slot, MetadataUpdate update) {
+        OpenCursor named = cursors.get(update.name());
+        OpenCursor same = named != null && named.stored.id() == update.cursorId() ? named : null;
+        switch (update.kind()) {
+            case ASSIGN_ID -> lastNodeId = (int) Math.min(Math.max(lastNodeId, update.number()), Integer.MAX_VALUE - 1) + 1;
+            case OPEN_CURSOR -> {
+                if (named != null) {
+                    named.stored = named.stored.limitedTo(update.number());
+                } else if (cursors.size() < CURSORS_MAX) {
+                    cursors.put(update.name(), new OpenCursor(new StoredCursor(update.name(), update.cursorId(), slot, 0, update.number(), List.of())));
+                }
+            }
+            case COMMIT_CURSOR -> {
+                if (same != null) {
+                    same.stored = same.stored.advancedTo(update.slot(), update.index());
+                }
+            }
+            case DELETE_CURSOR -> cursors.remove(update.name(), same);
+        }
+        skipped.forget(retainedFrom());
+        isChanged = true;
+    }
+
+    /** Counts a slot against the limits of the cursors. */
+    public void logged(long slot, int bytes) {
+        if (cursors.isEmpty()) { // No lock is needed, because only this thread changes the map.
+            return;
+        }
+        synchronized (this) {
+            for (OpenCursor cursor : cursors.values()) {
+                cursor.unmarkedBytes += bytes + SLOT_OVERHEAD_BYTES;
+                for (; cursor.unmarkedBytes >= cursor.stored.stepBytes(); cursor.unmarkedBytes -= cursor.stored.stepBytes()) {
+                    cursor.stored = cursor.stored.marked(slot);
+                    isChanged = true;
+                }
+            }
+        }
+    }
+
+    /** Records that a command of the application was not executed. */
+    public synchronized void skipped(long slot, int index) {
+        skipped.add(slot, index, retainedFrom());
+        isChanged |= !cursors.isEmpty();
+    }
+
+    /** {@return the commands in these executed slots that were skipped; null if they are no longer known} */
+    public synchronized @Nullable List<StoredMetadata.Skipped> skippedBetween(long fromSlot, long toSlot) {
+        return fromSlot < skipped.completeFrom() ? null : skipped.between(fromSlot, toSlot);
+    }
+
+    /** {@return the first slot that the journal must keep for the cursors; {@link Long#MAX_VALUE} if there is none} */
+    public synchronized long retainedFrom() {
+        long lowest = Long.MAX_VALUE;
+        for (OpenCursor cursor : cursors.values()) {
+            lowest = cursor.stored.retains() ? Math.min(lowest, cursor.stored.slot()) : lowest;
+        }
+        return lowest;
+    }
+
+    /** {@return the cursors, sorted by name} */
+    public synchronized List<StoredCursor> cursors() {
+        return cursors.values().stream().map(cursor -> cursor.stored).toList();
+    }
+
+    /** {@return whether the result of {@link #encode} has changed since the last call} */
+    public boolean takeChanged() {
+        boolean was = isChanged;
+        isChanged = false;
+        return was;
+    }
+
+    /** {@return the state to store} Skipped commands are stored only while there are cursors. */
+    public synchronized Bytes encode() {
+        if (cursors.isEmpty()) {
+            return lastNodeId == 0 ? Bytes.EMPTY : new StoredMetadata(lastNodeId, List.of(), 0, List.of()).encode();
+        }
+        return new StoredMetadata(lastNodeId, cursors(), skipped.completeFrom(), skipped.between(0, Long.MAX_VALUE)).encode();
+    }
+
+    /** Replaces the state with the state that was stored after a slot. */
+    public synchronized void restore(long slot, Bytes encoded) throws WireException {
+        StoredMetadata stored = encoded.length() == 0 ? null : StoredMetadata.decode(encoded);
+        cursors.clear();
+        lastNodeId = stored == null ? 0 : stored.lastNodeId();
+        if (stored == null || stored.cursors().isEmpty()) {
+            skipped.restore(slot + 1, List.of());
+        } else {
+            stored.cursors().forEach(cursor -> cursors.put(cursor.name(), new OpenCursor(cursor)));
+            skipped.restore(stored.skippedFrom(), stored.skipped());
+        }
+    }
+}

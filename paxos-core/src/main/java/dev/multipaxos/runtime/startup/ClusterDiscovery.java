@@ -1,0 +1,170 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.bytes.Bytes;
+import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import java.io.IOException;
+import java.time.Instant;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.Limits;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.NodeStatusBuilder;
+import org.jspecify.annotations.Nullable;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.SecurityStatus;
+import java.util.stream.Stream;
+import dev.multipaxos.spi.Transport;
+import java.util.TreeMap;
+import dev.multipaxos.wire.WireException;
+/**
+ * Finds the cluster and the id of a node that has an empty directory, by applying {@link DiscoveryRules} to rounds of
+ * requests. Nothing is written before the result is known. One thread calls {@link #poll}, which never blocks.
+ */
+public final class ClusterDiscovery {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterDiscovery.class);
+
+    /**
+     * How long a node listens before it bootstraps. Members that are not listed get this time to connect and so reveal
+     * their cluster. It exceeds the longest default interval between their attempts.
+     */
+    private static final long LISTEN_NANOS = 2_500_000_000L;
+
+    /** After this time, a round is evaluated although responses are missing. */
+    private static final long ROUND_NANOS = 500_000_000;
+
+    private static final long PAUSE_NANOS_MIN = 50_000_000;
+    private static final long PAUSE_NANOS_MAX = 1_000_000_000;
+
+    /**
+     * The settings that discovery needs.
+     *
+     * @param kind "node" or "host", for messages
+     */
+    public record Settings(String kind, int group, JoinConfig join, String bind, Limits limits, boolean isWitness) {}
+
+    /**
+     * The identity with which to start.
+     *
+     * @param node the id; 0 if the directory has one
+     * @param transport the transport, which may already be running
+     */
+    public record Identity(int node, JoinConfig join, Transport transport) {}
+
+    private final Settings settings;
+    private final List<String> listed;
+    private final DiscoveryResponse.Empty self;
+    private final DiscoveryResponder responder;
+    private final EarlyTransport transport;
+    private final DiscoveryRequests requests;
+    private final long begunNanos;
+    private final Map<String, CompletableFuture<DiscoveryRequests.Outcome>> round = new TreeMap<>();
+    private boolean isInRound;
+    private long roundNanos; // when the current round began, or when the next one is due
+    private @Nullable CompletableFuture<DiscoveryRequests.Outcome> idRequest;
+    private volatile String reason = "it is contacting the listed addresses";
+
+    /** Binds the port. */
+    ClusterDiscovery(Settings settings, Transport unstarted) throws IOException {
+        JoinConfig join = settings.join();
+        Limits limits = settings.limits();
+        this.settings = settings;
+        this.listed = join.seeds().stream().map(Address::plain).sorted().toList();
+        String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group()) + " at " + listed
+                + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes() + ", frameBytes " + limits.frameBytes();
+        this.self = new DiscoveryResponse.Empty(join.cluster(), Address.plain(join.address()), unstarted.certifiedNode(), shared, join.zone(), settings.isWitness());
+        this.responder = new DiscoveryResponder(settings.group(), self, this::reason);
+        this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
+        this.requests = new DiscoveryRequests(transport, settings.group());
+        this.begunNanos = System.nanoTime();
+        this.roundNanos = begunNanos;
+    }
+
+    /** {@return why the node is still waiting} Any thread may call this. */
+    String reason() {
+        return reason;
+    }
+
+    /** {@return the status of the waiting node} Any thread may call this. */
+    NodeStatusBuilder status() {
+        return NodeStatus.builder().node(0).group(settings.group()).port(transport.port()).bootCount(0).joining(reason)
+                .security(new SecurityStatus(transport.certificateStatus(), SecurityStatus.NONE.encryption(), Instant.now()));
+    }
+
+    void close() {
+        transport.close();
+    }
+
+    /** {@return the identity; null while the node must wait} */
+    @Nullable
+    Identity poll(long nowNanos) throws WireException {
+        CompletableFuture<DiscoveryRequests.Outcome> requested = idRequest;
+        if (requested != null) {
+            return requested.isDone() ? onId(requested.join()) : null;
+        } else if (!isInRound && nowNanos - roundNanos < 0) {
+            return null;
+        } else if (!isInRound) {
+            isInRound = true;
+            roundNanos = nowNanos;
+            round.clear();
+        }
+        Stream.concat(listed.stream(), responder.members().stream()).filter(address -> !address.equals(self.address()))
+                .forEach(address -> round.computeIfAbsent(address, to -> requests.send(to, false)));
+        boolean isComplete = round.values().stream().allMatch(CompletableFuture::isDone);
+        return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
+    }
+
+    private @Nullable Identity evaluate(boolean isComplete, long nowNanos) throws WireException {
+        Map<String, DiscoveryRequests.Outcome> outcomes = new TreeMap<>();
+        round.forEach((address, request) -> outcomes.put(address, request.getNow(new DiscoveryRequests.Outcome(null, address + " has not responded"))));
+        DiscoveryRules.Decision decision = new DiscoveryRules(settings.group(), settings.limits(), self, listed, outcomes).decide();
+        if (isComplete || decision instanceof DiscoveryRules.Join) {
+            isInRound = false;
+            roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - begunNanos) / 20);
+        }
+        if (decision instanceof DiscoveryRules.Wait wait) {
+            reason = wait.reason();
+        } else if (decision instanceof DiscoveryRules.Join join) {
+            if (self.certifiedNode() != 0) {
+                return joined(self.certifiedNode(), join.member());
+            }
+            idRequest = requests.send(join.address(), true);
+        } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
+            if (!bootstrap.isFirst() || nowNanos - begunNanos >= LISTEN_NANOS) {
+                LOG.info("{} {} bootstraps the new cluster {} with {}", settings.kind(), bootstrap.node(), PeerText.quoted(self.cluster()), listed);
+                return identity(bootstrap.node(), bootstrap.foundingRecord(), List.of());
+            }
+            reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
+        }
+        return null;
+    }
+
+    private @Nullable Identity onId(DiscoveryRequests.Outcome outcome) {
+        idRequest = null;
+        String problem = outcome.response() == null ? outcome.failure() : "the member has restarted";
+        if (outcome.response() instanceof DiscoveryResponse.Initialized member && member.cluster().equals(self.cluster())) {
+            if (member.assigned() != 0) {
+                return joined(member.assigned(), member);
+            }
+            problem = PeerText.oneLine(member.problem());
+        }
+        reason = "the cluster has not assigned an id: " + problem;
+        return null;
+    }
+
+    private Identity joined(int node, DiscoveryResponse.Initialized member) {
+        LOG.info("{} {} joins the running cluster {}", settings.kind(), node, PeerText.quoted(self.cluster()));
+        return identity(node, member.view().foundingRecord(), member.view().contacts());
+    }
+
+    private Identity identity(int node, Bytes foundingRecord, List<Contact> contacts) {
+        reason = "it has id " + node + " and is initializing its directory";
+        return new Identity(node, settings.join().found(foundingRecord, contacts), transport);
+    }
+}

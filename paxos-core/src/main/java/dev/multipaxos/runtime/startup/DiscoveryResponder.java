@@ -1,0 +1,77 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import java.util.Map;
+import dev.multipaxos.Membership;
+import dev.multipaxos.wire.PeerText;
+import java.util.Set;
+import java.util.function.Supplier;
+import dev.multipaxos.spi.Transport;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import dev.multipaxos.wire.WireException;
+/**
+ * Handles the inbound connections of a node that has an empty directory. The node tells other new nodes that it is
+ * empty, and refuses all other connections. A member that tries to connect shows that the cluster exists, even if the
+ * member's address is not listed. Thread-safe.
+ */
+final class DiscoveryResponder {
+    /** A member that has not tried to connect for this long is forgotten. */
+    private static final long FORGET_NANOS = 30_000_000_000L;
+
+    private final int group;
+    private final DiscoveryResponse.Empty self;
+    private final Supplier<String> reason;
+    private final Map<String, Long> membersSeenNanos = new TreeMap<>(); // guarded by this
+
+    DiscoveryResponder(int group, DiscoveryResponse.Empty self, Supplier<String> reason) {
+        this.group = group;
+        this.self = self;
+        this.reason = reason;
+    }
+
+    Bytes hello() {
+        return DiscoveryRequests.hello(group);
+    }
+
+    Bytes response() {
+        return ClientCodec.head(new ClientMessage.Discovered(self));
+    }
+
+    Transport.Verdict judge(Bytes bytes) {
+        String refusal = self.address() + " has an empty directory and has not joined its cluster yet";
+        try {
+            Hello hello = HelloCodec.decode(bytes);
+            if (hello instanceof Hello.Client client) {
+                return client.discovers() ? Transport.Verdict.client() : Transport.Verdict.refused(PeerText.oneLine(refusal + ": " + reason.get()));
+            } else if (hello instanceof Hello.Member member && member.group() == group) {
+                String name = BootstrapConfigCodec.decode(member.foundingRecord()).name();
+                if ((name.isEmpty() || name.equals(self.cluster())) && Address.remoteProblem(member.address()).isEmpty()) {
+                    saw(Address.plain(member.address()));
+                }
+            }
+        } catch (WireException e) {
+            return Transport.Verdict.refused("its handshake cannot be read: " + e.getMessage());
+        }
+        return Transport.Verdict.refused(refusal);
+    }
+
+    private synchronized void saw(String address) {
+        if (membersSeenNanos.size() < Membership.MEMBERS_MAX || membersSeenNanos.containsKey(address)) {
+            membersSeenNanos.put(address, System.nanoTime());
+        }
+    }
+
+    /** {@return the addresses of the members that have recently tried to connect} */
+    synchronized Set<String> members() {
+        membersSeenNanos.values().removeIf(seen -> System.nanoTime() - seen > FORGET_NANOS);
+        return new TreeSet<>(membersSeenNanos.keySet());
+    }
+}

@@ -1,0 +1,170 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.runtime.peer.Address;
+import java.util.ArrayList;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.Collections;
+import java.util.Comparator;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.Limits;
+import java.util.List;
+import java.util.Map;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.wire.PeerText;
+import java.util.TreeMap;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.DiscoveryResponse.Empty;
+import dev.multipaxos.wire.client.DiscoveryResponse.Initialized;
+
+/**
+ * Decides from one round of responses whether a node with an empty directory bootstraps, joins or waits. Decision 65
+ * gives the reasons, and {@code docs/tla/Bootstrap.tla} models the rule for bootstrapping.
+ */
+final class DiscoveryRules {
+    sealed interface Decision {}
+
+    /** The node becomes an initial member. {@code isFirst} is true if no other node has done so yet. */
+    record Bootstrap(int node, Bytes foundingRecord, boolean isFirst) implements Decision {}
+
+    /** The node requests an id from the member at an address. */
+    record Join(String address, Initialized member) implements Decision {}
+
+    record Wait(String reason) implements Decision {}
+
+    private final int group;
+    private final Limits limits;
+    private final Empty self;
+    private final List<String> listed;
+    private final Map<String, Empty> empty = new TreeMap<>();
+    private final Map<String, Initialized> initialized = new TreeMap<>();
+    private final List<String> problems = new ArrayList<>();
+    private String alias = ""; // another address at which this node has reached itself
+
+    /**
+     * Sorts the responses.
+     *
+     * @param listed the configured addresses, normalized and sorted
+     * @param round the outcome for every listed address except this node's own, and for any other known members
+     */
+    DiscoveryRules(int group, Limits limits, Empty self, List<String> listed, Map<String, DiscoveryRequests.Outcome> round) {
+        this.group = group;
+        this.limits = limits;
+        this.self = self;
+        this.listed = listed;
+        round.forEach(this::add);
+    }
+
+    private void add(String address, DiscoveryRequests.Outcome outcome) {
+        DiscoveryResponse response = outcome.response();
+        if (response == null) {
+            problems.add(outcome.failure());
+        } else if (response.cluster().isEmpty()) {
+            problems.add(address + " belongs to a cluster without a name: restart it with cluster(…)");
+        } else if (!response.cluster().equals(self.cluster())) {
+            problems.add(address + " belongs to cluster " + PeerText.quoted(response.cluster()) + ", not to " + PeerText.quoted(self.cluster()));
+        } else if (response instanceof Initialized node) {
+            initialized.put(address, node);
+        } else if (response instanceof Empty node && !node.address().equals(address)) {
+            alias = node.address().equals(self.address()) ? address : alias;
+            problems.add("the node at " + address + " is configured with the address " + PeerText.quoted(node.address()));
+        } else if (response instanceof Empty node && listed.contains(address)) {
+            empty.put(address, node);
+        }
+    }
+
+    Decision decide() throws WireException {
+        if (!alias.isEmpty()) {
+            return new Wait("the node at " + alias + " has this node's own address " + self.address() + ". Give each node its own address, spelled as in the list");
+        } else if (initialized.isEmpty()) {
+            return bootstrapNew();
+        }
+        Bytes record = initialized.values().iterator().next().view().foundingRecord();
+        if (initialized.values().stream().anyMatch(node -> !node.view().foundingRecord().equals(record))
+                || initialized.values().stream().map(node -> node.view().instanceId()).filter(InstanceId::isKnown).distinct().count() > 1) {
+            return new Wait(initialized.keySet() + " belong to different clusters with the same name. Stop the nodes of the wrong cluster");
+        }
+        int founder = unusedFounderId(BootstrapConfigCodec.decode(record));
+        return founder == 0 ? join() : new Bootstrap(founder, record, false);
+    }
+
+    private Decision bootstrapNew() {
+        empty.forEach((address, node) -> {
+            if (!node.settings().equals(self.settings())) {
+                problems.add(address + " is configured with " + PeerText.oneLine(node.settings()) + ", but this node with " + self.settings());
+            }
+        });
+        if (!listed.contains(self.address())) {
+            problems.add("this node's address " + self.address() + " is not in the list " + listed + ", so it can only join");
+        }
+        if (!problems.isEmpty()) {
+            return new Wait("no member was found, and a new cluster is bootstrapped only when every listed address confirms that its directory is empty: " + String.join("; ", problems));
+        }
+        empty.put(self.address(), self);
+        List<Member> founders = new ArrayList<>();
+        for (Empty node : empty.values()) {
+            founders.add(new Member(node.certifiedNode() == 0 ? founders.size() + 1 : node.certifiedNode(), node.address(), node.zone()));
+        }
+        Membership membership = Membership.of(founders);
+        problems.addAll(membership.problems());
+        if (empty.values().stream().allMatch(Empty::isWitness)) {
+            problems.add("all nodes are witnesses, but at least one must have a state machine");
+        }
+        if (!problems.isEmpty()) {
+            return new Wait("the listed nodes cannot form a cluster: " + String.join("; ", problems));
+        }
+        BootstrapConfig record = BootstrapCheck.record(group, membership, limits).withName(self.cluster());
+        return new Bootstrap(founders.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
+    }
+
+    /** {@return this node's id as an initial member, if the responses prove that the id has never voted; otherwise 0} */
+    private int unusedFounderId(BootstrapConfig record) {
+        int own = 0;
+        boolean hasEmptyFounder = false;
+        for (BootstrapConfig.Founder founder : record.members()) {
+            Initialized node = initialized.get(founder.address());
+            if (founder.address().equals(self.address())) {
+                own = founder.node();
+            } else if (empty.containsKey(founder.address())) {
+                hasEmptyFounder = true;
+            } else if (node == null || node.view().node() != founder.node()) {
+                return 0;
+            }
+        }
+        for (Initialized node : initialized.values()) {
+            // If a member votes, an empty founder may have lost its directory, and with it the record of this id.
+            if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
+                return 0;
+            }
+        }
+        return record.name().isEmpty() ? 0 : own; // The initial members of a restored cluster must have its data.
+    }
+
+    private Decision join() {
+        Map.Entry<String, Initialized> best = Collections.max(initialized.entrySet(), Map.Entry.comparingByValue(
+                Comparator.<Initialized, Boolean>comparing(node -> node.view().leader() != 0)
+                        .thenComparing(node -> node.view().version())
+                        .thenComparing(node -> node.view().leader() == node.view().node())));
+        ClientMessage.Description view = best.getValue().view();
+        for (Map.Entry<Integer, String> member : view.addresses().entrySet()) {
+            boolean isConnected = member.getKey() == view.node() || best.getValue().connected().contains(member.getKey());
+            if (isConnected && Address.plain(member.getValue()).equals(self.address())) {
+                return new Wait("member " + member.getKey() + " has this node's address " + self.address() + " and is still connected. Check that two processes do not use the same address");
+            }
+        }
+        if (view.leader() == 0) {
+            empty.put(self.address(), self);
+            problems.add(0, "the directories at " + empty.keySet() + " are empty");
+            return new Wait("the cluster exists at " + initialized.keySet() + " but has no leader, and joining needs a majority of its members " + view.addresses() + "; "
+                    + String.join("; ", problems) + ". If a majority has lost its data, see docs/guide/replacing-a-node.md");
+        } else if (self.certifiedNode() != 0 && view.register().named().containsAll(self.certifiedNode(), self.certifiedNode())) {
+            return new Wait("this node's certificate names node " + self.certifiedNode() + ", and ids are never reused. Restart the node with a certificate for its machine name or for node " + ClusterJoin.free(view));
+        }
+        return new Join(best.getKey(), best.getValue());
+    }
+}

@@ -1,0 +1,164 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.bytes.Bytes;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import dev.multipaxos.spi.DurableStorage;
+import java.util.function.Function;
+import java.io.IOException;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.LoggerFactory;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.NodeStatusBuilder;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.wire.stored.ProtocolBuffers;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.WireException;
+/**
+ * Starts a node or host. If it must first find its cluster, a background thread runs the {@link ClusterDiscovery} and
+ * then starts the runtime. Thread-safe.
+ *
+ * @param <T> the type of the runtime
+ */
+public final class Launcher<T> {
+    private static final long POLL_NANOS = 20_000_000;
+    private static final long FIRST_WARNING_NANOS = 10_000_000_000L;
+    private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
+
+    /**
+     * The steps that differ between nodes and hosts.
+     *
+     * @param start starts the runtime, or throws
+     * @param failed notifies the application that a start in the background has failed
+     * @param abandoned releases the application's resources if {@code start} is never called
+     * @param <T> the type of the runtime
+     */
+    public record Steps<T>(Function<ClusterDiscovery.Identity, T> start, Consumer<Throwable> failed, Runnable abandoned) {}
+
+    private final DeferredRuntime<T> runtime;
+    private final @Nullable ClusterDiscovery discovery;
+    private final CompletableFuture<Boolean> decided = new CompletableFuture<>(); // the start succeeded or never will
+    private volatile boolean isCancelled;
+
+    private Launcher(int callsMax, @Nullable ClusterDiscovery discovery) {
+        this.runtime = new DeferredRuntime<>(callsMax);
+        this.discovery = discovery;
+    }
+
+    /** {@return a launcher for a runtime that has already started} */
+    public static <T> Launcher<T> of(T started) {
+        Launcher<T> launcher = new Launcher<>(0, null);
+        launcher.runtime.started(started);
+        launcher.decided.complete(true);
+        return launcher;
+    }
+
+    /**
+     * Starts the runtime at once if the directory has been used before, and otherwise begins the discovery.
+     *
+     * @throws PaxosException.StartFailed if the directory cannot be read or the address cannot be bound
+     */
+    public static <T> Launcher<T> start(ClusterDiscovery.Settings settings, DurableStorage storage, Transport transport, Steps<T> steps) {
+        ClusterDiscovery discovery;
+        boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
+        try {
+            ProtocolBuffers.check();
+            transport.check();
+            Bytes stored = storage.foundingRecord();
+            discovery = stored == null || stored.length() > 0 ? null : new ClusterDiscovery(settings, transport);
+        } catch (IOException e) {
+            steps.abandoned().run();
+            throw new PaxosException.StartFailed("the " + settings.kind() + " cannot start: " + e.getMessage(), e);
+        } finally {
+            InterruptFlag.restore(interrupted);
+        }
+        if (discovery == null) {
+            return of(steps.start().apply(new ClusterDiscovery.Identity(0, settings.join(), transport)));
+        }
+        Launcher<T> launcher = new Launcher<>(settings.limits().pendingCalls(), discovery);
+        Thread thread = new Thread(() -> launcher.run(settings.kind(), discovery, steps), "paxos-start");
+        thread.setDaemon(false);
+        thread.start();
+        return launcher;
+    }
+
+    private void run(String kind, ClusterDiscovery search, Steps<T> steps) {
+        ClusterDiscovery.Identity identity = null;
+        Throwable failure = null;
+        try {
+            identity = awaitIdentity(kind, search);
+            if (identity != null) {
+                T started = steps.start().apply(identity);
+                runtime.publish(started);
+                decided.complete(true);
+                runtime.started(started);
+                return;
+            }
+        } catch (Throwable thrown) {
+            failure = thrown;
+            LoggerFactory.getLogger(Launcher.class).error("the {} stops: {}", kind, thrown.getMessage(), thrown);
+        }
+        try {
+            runtime.stopped(failure);
+            search.close();
+            if (identity == null) {
+                steps.abandoned().run();
+            }
+        } finally {
+            decided.complete(false);
+        }
+        if (failure != null) {
+            steps.failed().accept(failure);
+        }
+    }
+
+    /** {@return the identity; null if the start was cancelled} */
+    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search) throws WireException {
+        long warningNanos = System.nanoTime() + FIRST_WARNING_NANOS;
+        while (!isCancelled) {
+            long nowNanos = System.nanoTime();
+            ClusterDiscovery.Identity identity = search.poll(nowNanos);
+            if (identity != null) {
+                return identity;
+            } else if (nowNanos - warningNanos >= 0) {
+                warningNanos = nowNanos + WARNING_INTERVAL_NANOS;
+                LoggerFactory.getLogger(Launcher.class).warn("the {} is waiting for its cluster: {}", kind, search.reason());
+            }
+            runtime.expire(nowNanos, this::unavailable);
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        return null;
+    }
+
+    public DeferredRuntime<T> runtime() {
+        return runtime;
+    }
+
+    /** {@return the exception for a call that cannot wait for the runtime any longer} */
+    public PaxosException unavailable() {
+        StopReason why = runtime.stopReason();
+        return why != null ? why.exception(false)
+                : new PaxosException.Unavailable("the call was not executed, because this process is waiting for its cluster: " + Objects.requireNonNull(discovery).reason());
+    }
+
+    /** {@return the status to report while there is no runtime} */
+    public NodeStatus waitingStatus() {
+        NodeStatusBuilder status = Objects.requireNonNull(discovery).status();
+        StopReason why = runtime.stopReason();
+        return why == null ? status.build() : status.role(NodeStatus.Role.STOPPED).failure(why.cause()).joining("").build();
+    }
+
+    /** Ends the discovery, waits for a start that is in progress, and closes the runtime if there is one. */
+    public void close(Consumer<T> closeRuntime) {
+        isCancelled = true;
+        decided.join();
+        T started = runtime.get();
+        if (started != null) {
+            closeRuntime.accept(started);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.multipaxos.wire;
+
+import dev.multipaxos.bytes.Bytes;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.multipaxos.wire.proto.MetadataProto;
+
+
+/**
+ * A change of the library's own replicated metadata. It is logged as a command of a session that can never exist.
+ * Earlier versions therefore skip it like any command of an expired session.
+ *
+ * @param kind the operation, which defines the meaning of the other components
+ * @param name the name of a cursor
+ * @param cursorId distinguishes a cursor from a deleted one with the same name
+ * @param slot the slot of a position in the change feed
+ * @param index the index of that position within its slot
+ * @param number a further argument
+ */
+public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, int index, long number) {
+    /** The reserved session. The ids of real sessions start at 2^20. */
+    public static final long SESSION = 0xFEED;
+
+    private static final Parser<MetadataProto.Update> PARSER = HeaderFields.parser(MetadataProto.Update.parser());
+
+    /** The operations. */
+    public enum Kind {
+        /** Assigns a node id that is greater than {@code number} and than every id assigned before. */
+        ASSIGN_ID(1),
+        /** Creates a cursor unless it exists, and sets its limit to {@code number} bytes. */
+        OPEN_CURSOR(2),
+        /** Moves a cursor forward. */
+        COMMIT_CURSOR(3),
+        /** Deletes a cursor. */
+        DELETE_CURSOR(4);
+
+        private final int number;
+
+        Kind(int number) {
+            this.number = number;
+        }
+    }
+
+    /** {@return the command to log} The token is a positive number by which the proposer recognizes the command. */
+    public Command toCommand(long token) {
+        return new Command(Command.Kind.APPLY, SESSION, token, 0, Bytes.wrap(toProto().toByteArray()));
+    }
+
+    public MetadataProto.Update toProto() {
+        return MetadataProto.Update.newBuilder().setKind(kind.number).setName(name).setCursorId(cursorId).setSlot(slot).setIndex(index).setNumber(number).build();
+    }
+
+    public static MetadataUpdate decode(Bytes bytes) throws WireException {
+        try {
+            return of(PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length()));
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("metadata update", e);
+        }
+    }
+
+    public static MetadataUpdate of(MetadataProto.Update proto) throws WireException {
+        for (Kind kind : Kind.values()) {
+            if (kind.number == proto.getKind()) {
+                return new MetadataUpdate(kind, proto.getName(), proto.getCursorId(), HeaderFields.notNegative("a slot", proto.getSlot()),
+                        (int) HeaderFields.notNegative("an index", proto.getIndex()), HeaderFields.notNegative("an argument", proto.getNumber()));
+            }
+        }
+        throw HeaderFields.unknownKind("metadata update", proto.getKind());
+    }
+}

@@ -1,0 +1,54 @@
+package dev.multipaxos.wire.stored;
+
+import java.util.List;
+import java.util.stream.Stream;
+import dev.multipaxos.wire.proto.MetadataProto;
+
+
+/**
+ * A named position in the change feed. The members keep their journals from that position on.
+ *
+ * @param name the name
+ * @param id distinguishes the cursor from a deleted one with the same name
+ * @param slot the slot of the first command that the consumer has not committed
+ * @param index the index of that command within its slot
+ * @param retainedBytesMax the amount of log after which the cursor stops keeping the journal
+ * @param marks the latest slots at which the log after the cursor had grown by another {@link #stepBytes}
+ */
+public record StoredCursor(String name, long id, long slot, int index, long retainedBytesMax, List<Long> marks) {
+    private static final int STEPS = 16;
+
+    /** {@return the amount of log between two marks} */
+    public long stepBytes() {
+        return retainedBytesMax / STEPS + 1;
+    }
+
+    /** {@return whether the log after the cursor is within the limit} The first mark may end a partial step. */
+    public boolean retains() {
+        return marks.size() <= STEPS;
+    }
+
+    /** {@return a copy with another mark} */
+    public StoredCursor marked(long at) {
+        return new StoredCursor(name, id, slot, index, retainedBytesMax, Stream.concat(marks.stream().skip(retains() ? 0 : 1), Stream.of(at)).toList());
+    }
+
+    /** {@return a copy at the given position, or this cursor if it is already past that position} */
+    public StoredCursor advancedTo(long toSlot, int toIndex) {
+        return toSlot < slot || (toSlot == slot && toIndex <= index) ? this
+                : new StoredCursor(name, id, toSlot, toIndex, retainedBytesMax, marks.stream().filter(mark -> mark >= toSlot).toList());
+    }
+
+    /** {@return a copy with another limit} A new limit counts only the log that is written from now on. */
+    public StoredCursor limitedTo(long bytes) {
+        return bytes == retainedBytesMax ? this : new StoredCursor(name, id, slot, index, bytes, List.of());
+    }
+
+    public MetadataProto.Cursor toProto() {
+        return MetadataProto.Cursor.newBuilder().setName(name).setId(id).setSlot(slot).setIndex(index).setRetainedBytesMax(retainedBytesMax).addAllMarks(marks).build();
+    }
+
+    public static StoredCursor of(MetadataProto.Cursor proto) {
+        return new StoredCursor(proto.getName(), proto.getId(), proto.getSlot(), proto.getIndex(), proto.getRetainedBytesMax(), proto.getMarksList());
+    }
+}

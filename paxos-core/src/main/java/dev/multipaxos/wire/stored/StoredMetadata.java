@@ -1,0 +1,42 @@
+package dev.multipaxos.wire.stored;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.HeaderFields;
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.List;
+import com.google.protobuf.Parser;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.MetadataProto;
+
+
+/**
+ * The library's replicated metadata, as a snapshot or a state machine's own store holds it.
+ *
+ * @param lastNodeId the last node id that the log has assigned, or 0
+ * @param cursors the cursors of the change feed
+ * @param skippedFrom the first slot from which {@code skipped} is complete; 0 if there is no list
+ * @param skipped the commands that are in the log but were not executed, in log order
+ */
+public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long skippedFrom, List<Skipped> skipped) {
+    private static final Parser<MetadataProto.GroupMetadata> PARSER = HeaderFields.parser(MetadataProto.GroupMetadata.parser());
+
+    /** The commands of a slot with the indexes from {@code first} to {@code last}, inclusive. */
+    public record Skipped(long slot, int first, int last) {}
+
+    public Bytes encode() {
+        MetadataProto.GroupMetadata.Builder proto = MetadataProto.GroupMetadata.newBuilder().setLastNodeId(lastNodeId).setSkippedFrom(skippedFrom);
+        cursors.forEach(cursor -> proto.addCursors(cursor.toProto()));
+        skipped.forEach(range -> proto.addSkipped(MetadataProto.Skipped.newBuilder().setSlot(range.slot()).setFirst(range.first()).setLast(range.last())));
+        return Bytes.wrap(proto.build().toByteArray());
+    }
+
+    public static StoredMetadata decode(Bytes bytes) throws WireException {
+        try {
+            MetadataProto.GroupMetadata proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+            return new StoredMetadata(proto.getLastNodeId(), proto.getCursorsList().stream().map(StoredCursor::of).toList(), proto.getSkippedFrom(),
+                    proto.getSkippedList().stream().map(range -> new Skipped(range.getSlot(), range.getFirst(), range.getLast())).toList());
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("metadata of a group", e);
+        }
+    }
+}
