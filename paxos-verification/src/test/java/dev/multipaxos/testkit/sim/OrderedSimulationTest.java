@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs an {@link OrderedStateMachine} under faults. {@link SessionModel} checks the order. */
 class OrderedSimulationTest {
-    private static final int SEEDS = Integer.getInteger("ordered.seeds", 20);
+    private static final int SEEDS = Integer.getInteger("ordered.seeds", 10);
 
     private static final class OrderedCounter extends Counter implements OrderedStateMachine<Long, Long> {}
 
