@@ -1,0 +1,114 @@
+package dev.multipaxos.codecs;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Creates thread-safe JSON codecs. Records and sealed interfaces need no annotations. Fields, map keys and set elements
+ * are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException} on invalid input,
+ * which includes unknown fields: a member that ignored a part of a command would diverge from the others.
+ */
+public final class Json {
+    private Json() {}
+
+    /** {@return a codec for a class, record or sealed interface} */
+    public static <T> Codec<T> codec(Class<T> type) {
+        return codec(type, mapper -> {});
+    }
+
+    /** {@return a codec for a generic type} */
+    public static <T> Codec<T> codec(TypeReference<T> type) {
+        return codec(type, mapper -> {});
+    }
+
+    /** {@return a codec whose mapper the caller adjusts, for example by adding a module} */
+    public static <T> Codec<T> codec(Class<T> type, Consumer<JsonMapper.Builder> customizer) {
+        return create(type, customizer);
+    }
+
+    /** {@return a codec for a generic type whose mapper the caller adjusts} */
+    public static <T> Codec<T> codec(TypeReference<T> type, Consumer<JsonMapper.Builder> customizer) {
+        return create(type.getType(), customizer);
+    }
+
+    private static <T> Codec<T> create(Type type, Consumer<JsonMapper.Builder> customizer) {
+        JsonMapper.Builder builder = JsonMapper.builder()
+                .annotationIntrospector(new SealedTypeIntrospector())
+                .addModules(new Jdk8Module(), new JavaTimeModule())
+                .visibility(PropertyAccessor.GETTER, Visibility.NONE)
+                .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
+                .visibility(PropertyAccessor.FIELD, Visibility.ANY)
+                // A new field that is still null must not reach older members.
+                .defaultPropertyInclusion(
+                        JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+                .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+                .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
+                // The output of Double.toString changed in Java 19.
+                .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
+                .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS, SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+                .disable(
+                        SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
+                        SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .disable(
+                        DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE,
+                        DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+        customizer.accept(builder);
+        ObjectMapper mapper = builder.build();
+        // The iteration order of a HashSet can depend on identity hash codes, which differ between members.
+        mapper.registerModule(new SimpleModule("multipaxos-sets")
+                .addAbstractTypeMapping(Set.class, LinkedHashSet.class)
+                .setSerializerModifier(new SetSorter(mapper)));
+        return new JsonCodec<>(
+                type.getTypeName(),
+                mapper.readerFor(mapper.constructType(type)),
+                mapper.writerFor(mapper.constructType(type)));
+    }
+
+    private record JsonCodec<T>(String name, ObjectReader reader, ObjectWriter writer) implements Codec<T> {
+        @Override
+        public Bytes encode(T value) {
+            Objects.requireNonNull(value, "null cannot be proposed");
+            try {
+                return Bytes.wrap(writer.writeValueAsBytes(value));
+            } catch (IOException e) {
+                throw new IllegalArgumentException("cannot encode " + name + " as JSON: " + e.getMessage(), e);
+            }
+        }
+
+        @Override
+        public Bytes encodeNull() {
+            return Bytes.utf8("null");
+        }
+
+        @Override
+        public T decode(Bytes bytes) {
+            try {
+                return reader.readValue(bytes.array(), bytes.offset(), bytes.length());
+            } catch (IOException e) {
+                throw new IllegalArgumentException("cannot decode " + name + " from JSON: " + e.getMessage(), e);
+            }
+        }
+    }
+}

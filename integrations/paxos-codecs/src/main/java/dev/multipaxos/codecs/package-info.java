@@ -1,0 +1,5 @@
+/** Codecs for JSON and Protocol Buffers. */
+@NullMarked
+package dev.multipaxos.codecs;
+
+import org.jspecify.annotations.NullMarked;
