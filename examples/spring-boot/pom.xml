@@ -43,11 +43,8 @@
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-transport-netty</artifactId>
+      <artifactId>paxos-spring-boot-starter</artifactId>
+      <version>${multipaxos.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -1,7 +1,9 @@
 package dev.multipaxos.examples.springboot;
 
+import dev.multipaxos.Codec;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
 
 /** One member of a replicated map, with a REST API. */
 @SpringBootApplication
@@ -14,5 +16,16 @@ public class MapApplication {
      */
     public static void main(String[] args) {
         SpringApplication.run(MapApplication.class, args);
+    }
+
+    /** Without codec beans, the starter would encode commands and results as JSON. */
+    @Bean
+    Codec<Change> commands() {
+        return Change.CODEC;
+    }
+
+    @Bean
+    Codec<String> results() {
+        return Codec.utf8();
     }
 }

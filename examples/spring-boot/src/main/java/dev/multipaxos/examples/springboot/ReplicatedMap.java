@@ -9,8 +9,10 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.springframework.stereotype.Component;
 
 /** The state that every member holds. The result of a change is the key's previous value, or null. */
+@Component
 final class ReplicatedMap implements StateMachine<Change, String> {
     private final Map<String, String> values = new TreeMap<>();
 

@@ -1,0 +1,172 @@
+package dev.multipaxos.settings;
+
+import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
+import dev.multipaxos.Timing;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.Tls;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Immutable settings of a node or host, read from keys that start with {@code multipaxos.} or {@code MULTIPAXOS_}.
+ * The factory methods check the keys, and {@code configure} checks the values. Both throw
+ * {@link dev.multipaxos.PaxosException.InvalidConfiguration}.
+ */
+public final class PaxosSettings {
+    private final Values values;
+
+    private PaxosSettings(Values values) {
+        this.values = values;
+    }
+
+    /** {@return the settings in this process's environment variables} */
+    public static PaxosSettings fromEnvironment() {
+        return from(System.getenv());
+    }
+
+    /** {@return the settings in a map of properties or environment variables} */
+    public static PaxosSettings from(Map<String, String> source) {
+        return new PaxosSettings(Values.of(source));
+    }
+
+    /** {@return the settings in the properties, including their defaults} */
+    public static PaxosSettings from(Properties properties) {
+        Map<String, String> source = new HashMap<>();
+        properties.stringPropertyNames().forEach(name -> source.put(name, properties.getProperty(name)));
+        properties.forEach((name, value) -> source.put(name.toString(), value.toString()));
+        return from(source);
+    }
+
+    /** {@return the settings in a UTF-8 properties file} */
+    public static PaxosSettings load(Path file) throws IOException {
+        Properties properties = new Properties();
+        try {
+            properties.load(new StringReader(Files.readString(file).replaceFirst("^\\x{FEFF}", "")));
+        } catch (CharacterCodingException | IllegalArgumentException e) {
+            throw new IOException("cannot read " + file + ": save it as UTF-8, and double each backslash in a path", e);
+        }
+        return from(properties);
+    }
+
+    /** {@return the settings of both sources; for a key that both have, the value comes from the overrides} */
+    public PaxosSettings overriddenBy(PaxosSettings overrides) {
+        return new PaxosSettings(values.overriddenBy(overrides.values));
+    }
+
+    /** {@return the data directory} */
+    public Path directory() {
+        return values.require("directory", Path::of);
+    }
+
+    /** Applies the settings to a node's builder, including storage and transport, and returns the builder. */
+    public <C, R> PaxosNode.Builder<C, R> configure(PaxosNode.Builder<C, R> builder) {
+        return configureNode(builder).storage(storage());
+    }
+
+    /** Applies the settings to a host's builder, including storage and transport, and returns the builder. */
+    public PaxosHost.Builder configure(PaxosHost.Builder builder) {
+        values.forbid("a host", "priority");
+        identify(builder::member, builder::join);
+        values.get("groups-max", Parsers::number).ifPresent(builder::groupsMax);
+        values.get("bind").ifPresent(builder::bind);
+        values.get("version", Parsers::number).ifPresent(builder::version);
+        tune(builder::timing, builder::limits, builder::retention);
+        return builder.transport(transport()).storage(storage());
+    }
+
+    /** Applies the settings to the node of a component that creates its own storage, such as the SQL database. */
+    public void configureWithoutStorage(PaxosNode.Builder<?, ?> builder) {
+        values.forbid(
+                "a component that creates its own storage",
+                "storage.keys",
+                "storage.encryption-required",
+                "storage.segment-bytes");
+        configureNode(builder);
+    }
+
+    private <C, R> PaxosNode.Builder<C, R> configureNode(PaxosNode.Builder<C, R> builder) {
+        values.forbid("a node", "groups-max");
+        identify(builder::member, builder::join);
+        values.get("priority", Parsers::number).ifPresent(builder::priority);
+        values.get("bind").ifPresent(builder::bind);
+        values.get("version", Parsers::number).ifPresent(builder::version);
+        tune(builder::timing, builder::limits, builder::retention);
+        return builder.transport(transport());
+    }
+
+    private void identify(BiConsumer<Integer, Membership> member, BiConsumer<Member, String[]> join) {
+        int id = values.require("id", Parsers::number);
+        if (values.has("seeds")) {
+            values.forbid("multipaxos.seeds", "members", "zones");
+            Member self =
+                    new Member(id, values.require("address"), values.get("zone").orElse(""));
+            join.accept(self, values.require("seeds", Parsers::list));
+        } else {
+            Membership members = values.require("members", text -> Membership.of(Parsers.list(text)));
+            values.forbid("multipaxos.members", "address", "zone");
+            member.accept(
+                    id,
+                    values.get("zones", text -> members.withZones(Parsers.zones(text)))
+                            .orElse(members));
+        }
+    }
+
+    /** A builder keeps its own values for a section in which no key is set. */
+    private void tune(Consumer<Timing> timing, Consumer<Limits> limits, Consumer<Retention> retention) {
+        if (values.hasPrefix("timing.")) {
+            timing.accept(values.apply(Timing.defaults(), Keys.TIMING));
+        }
+        if (values.hasPrefix("limits.")) {
+            limits.accept(values.apply(Limits.defaults(), Keys.LIMITS));
+        }
+        if (values.hasPrefix("retention.")) {
+            retention.accept(values.apply(Retention.defaults(), Keys.RETENTION));
+        }
+    }
+
+    private FileStorage storage() {
+        boolean required =
+                values.get("storage.encryption-required", Parsers::flag).orElse(false);
+        FileStorage storage = required || values.has("storage.keys")
+                ? FileStorage.at(directory(), StorageKeys.file(values.require("storage.keys", Path::of)))
+                : FileStorage.at(directory());
+        FileStorage sized = values.get("storage.segment-bytes", text -> storage.withSegmentBytes(Parsers.intSize(text)))
+                .orElse(storage);
+        return required ? sized.withEncryptionRequired() : sized;
+    }
+
+    private NettyTransport transport() {
+        NettyOptions options = values.apply(NettyOptions.defaults(), Keys.TRANSPORT);
+        return values.hasPrefix("tls.") ? NettyTransport.tls(tls(), options) : NettyTransport.tcp(options);
+    }
+
+    private Tls tls() {
+        Tls tls;
+        if (values.hasPrefix("tls.key-store")) {
+            values.forbid("a key store", "tls.certificates", "tls.key", "tls.authorities");
+            tls = Tls.keyStore(values.require("tls.key-store", Path::of), values.require("tls.key-store-password"));
+        } else {
+            tls = Tls.pem(
+                    values.require("tls.certificates", Path::of),
+                    values.require("tls.key", Path::of),
+                    values.require("tls.authorities", Path::of));
+        }
+        return tls.withPlainToo(values.get("tls.plain-too", Parsers::flag).orElse(false));
+    }
+}

@@ -1,0 +1,86 @@
+package dev.multipaxos.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PaxosSettingsTest {
+    @Test
+    void aNodeStartsFromAWindowsFileAndKubernetesVariables(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("node.properties"),
+                String.join(
+                        "\r\n",
+                        "\uFEFF multipaxos.id = 1 ",
+                        "multipaxos.zones=a=1",
+                        "multipaxos.timing.call-deadline=1s",
+                        "multipaxos.storage.segmentBytes: 8 MiB",
+                        "other=1"));
+        Map<String, String> environment = Map.of(
+                "MULTIPAXOS_MEMBERS",
+                "1=" + Ports.freeAddresses(1).get(0),
+                "MULTIPAXOS_DIRECTORY",
+                directory.resolve("data").toString(),
+                "MULTIPAXOS_TIMING_CALL_DEADLINE",
+                "2m",
+                "MULTIPAXOS_PORT",
+                "tcp://127.0.0.1:7001",
+                "MULTIPAXOS_PORT_7001_TCP_PROTO",
+                "tcp",
+                "MULTIPAXOS_PEERS_SERVICE_PORT_HTTP",
+                "80",
+                "MULTIPAXOS_SERVICE_HOST",
+                "127.0.0.1");
+        PaxosSettings settings = PaxosSettings.load(file).overriddenBy(PaxosSettings.from(environment));
+        try (var node = settings.configure(PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64()))
+                .start()) {
+            assertThat(node.defaultDeadline()).isEqualTo(Duration.ofMinutes(2));
+            assertThat(node.propose(3L).join()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void errorsNameTheSetting() {
+        assertRejected("multipaxos.timing.hartbeat", "1s", "nearest valid one is multipaxos.timing.heartbeat");
+        assertRejected("MULTIPAXOS_DIRECTROY", "d", "nearest valid one is MULTIPAXOS_DIRECTORY");
+        assertRejected("MULTIPAXOS_PORT", "7001", "is not a setting");
+        assertRejected("MULTIPAXOS_ID", "2", "set twice");
+        assertRejected("multipaxos.timing.tick", "10", "multipaxos.timing.tick has the invalid value");
+        assertRejected("multipaxos.limits.value-bytes", "4GiB", "below 2GiB");
+        assertRejected("multipaxos.tls.key", "key.pem", "multipaxos.tls.certificates must be set");
+        assertRejected("multipaxos.tls.key", " ", "is empty");
+        assertRejected("multipaxos.storage.encryption-required", "yes", "true or false");
+        assertRejected("multipaxos.seeds", "127.0.0.1:7002", "multipaxos.members cannot be used");
+    }
+
+    @Test
+    void valuesAcceptCommonSpellings() {
+        assertThat(Parsers.size("64Mi")).isEqualTo(Parsers.size("64 MB")).isEqualTo(64L << 20);
+        assertThat(Parsers.duration("1.5s")).hasMillis(1500);
+        assertThat(Parsers.zones("a=1,2, b=3")).containsExactly("a=1,2", "b=3");
+    }
+
+    @Test
+    void theGuideListsEveryKey() throws IOException {
+        assertThat(Files.readString(Path.of("../../docs/guide/settings.md")))
+                .contains(Keys.ALL.stream().map(key -> "`" + key + "`").toList());
+    }
+
+    private static void assertRejected(String key, String value, String message) {
+        Map<String, String> source = Map.of("multipaxos.id", "1", "multipaxos.members", "1=127.0.0.1:7001", key, value);
+        assertThatThrownBy(() -> PaxosSettings.from(source).configure(PaxosHost.builder()))
+                .hasMessageContaining(message);
+    }
+}

@@ -1,0 +1,124 @@
+package dev.multipaxos.spring;
+
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.micrometer.PaxosMetrics;
+import dev.multipaxos.settings.PaxosSettings;
+import dev.multipaxos.sql.SqlDatabase;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Starts a node for a state machine bean, a host for group type beans, or otherwise a SQL database. The member is never
+ * lazy, because the other members need its vote. Spring closes it after the web server and the beans that use it.
+ */
+@AutoConfiguration(
+        beforeName = {
+            "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
+        })
+public final class PaxosAutoConfiguration {
+    PaxosAutoConfiguration() {}
+
+    @Bean
+    @ConditionalOnMissingBean
+    PaxosSettings paxosSettings(ConfigurableEnvironment environment) {
+        return EnvironmentSettings.read(environment);
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnBean(StateMachine.class)
+    @ConditionalOnMissingBean({PaxosNode.class, GroupType.class})
+    PaxosNode<?, ?> paxosNode(
+            StateMachine<?, ?> machine,
+            PaxosSettings settings,
+            BeanFactory beans,
+            ObjectProvider<NodeCustomizer> customizers) {
+        PaxosNode.Builder<?, ?> builder = settings.configure(CodecResolver.builder(machine, beans));
+        customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+        return builder.start();
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnBean(GroupType.class)
+    @ConditionalOnMissingBean
+    PaxosHost paxosHost(
+            List<GroupType<?, ?, ?>> types, PaxosSettings settings, ObjectProvider<HostCustomizer> customizers) {
+        PaxosHost.Builder builder =
+                settings.configure(PaxosHost.builder()).types(types.toArray(GroupType<?, ?, ?>[]::new));
+        customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+        return builder.start();
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(PaxosNode.class)
+    @ConditionalOnMissingBean
+    PaxosMetrics paxosNodeMetrics(PaxosNode<?, ?> node) {
+        return new PaxosMetrics(node);
+    }
+
+    @Bean
+    @ConditionalOnSingleCandidate(PaxosHost.class)
+    @ConditionalOnMissingBean
+    PaxosMetrics paxosHostMetrics(PaxosHost host) {
+        return new PaxosMetrics(host);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(ApplicationAvailability.class)
+    MemberAvailability paxosAvailability(ObjectProvider<PaxosNode<?, ?>> nodes, ObjectProvider<PaxosHost> hosts) {
+        return new MemberAvailability(() -> Stream.concat(
+                nodes.stream().map(node -> node.status().health()),
+                hosts.stream().map(host -> host.status().health())));
+    }
+
+    /** An application that only uses the JDBC driver sets no directory, and does not become a member. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SqlDatabase.class)
+    @ConditionalOnProperty("multipaxos.directory")
+    @ConditionalOnMissingBean({StateMachine.class, GroupType.class, PaxosNode.class, PaxosHost.class})
+    static class SqlConfiguration {
+        @Bean
+        @Lazy(false)
+        @ConditionalOnMissingBean
+        SqlDatabase paxosDatabase(PaxosSettings settings, ObjectProvider<NodeCustomizer> customizers) {
+            return SqlDatabase.builder(settings.directory())
+                    .node(builder -> {
+                        settings.configureWithoutStorage(builder);
+                        customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+                    })
+                    .start();
+        }
+
+        /** The database closes its own node. */
+        @Bean(destroyMethod = "")
+        PaxosNode<?, ?> paxosDatabaseNode(SqlDatabase database) {
+            return database.node();
+        }
+
+        @Bean
+        @ConditionalOnMissingBean
+        DataSource dataSource(SqlDatabase database) {
+            return database.dataSource();
+        }
+    }
+}

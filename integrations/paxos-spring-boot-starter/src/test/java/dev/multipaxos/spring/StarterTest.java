@@ -1,0 +1,84 @@
+package dev.multipaxos.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.micrometer.PaxosMetrics;
+import java.nio.file.Path;
+import java.time.Duration;
+import javax.sql.DataSource;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+class StarterTest {
+    record Service(PaxosNode<Long, Long> node) {}
+
+    private static ApplicationContextRunner application(Path directory) {
+        return new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        PaxosAutoConfiguration.class, ApplicationAvailabilityAutoConfiguration.class))
+                .withPropertyValues(
+                        "multipaxos.id=${ordinal:1}",
+                        "multipaxos.members[0]=1=" + Ports.freeAddresses(1).get(0),
+                        "multipaxos.timing.callDeadline=2m",
+                        "multipaxos.directory=" + directory);
+    }
+
+    @Test
+    void aStateMachineGivesANodeThatTheProbesFollow(@TempDir Path directory) {
+        application(directory).withBean(Counter.class).withBean(Service.class).run(context -> {
+            assertThat(context).hasSingleBean(PaxosMetrics.class).doesNotHaveBean(DataSource.class);
+            PaxosNode<Long, Long> node = context.getBean(Service.class).node();
+            assertThat(node.propose(2L).join()).isEqualTo(2);
+            AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+            AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+            ApplicationAvailability probes = context.getBean(ApplicationAvailability.class);
+            var wait = Awaitility.await().atMost(Duration.ofMinutes(2));
+            wait.until(() -> probes.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+            node.close();
+            wait.until(() -> probes.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+            wait.until(() -> probes.getLivenessState() == LivenessState.BROKEN);
+        });
+    }
+
+    @Test
+    void aGroupTypeGivesAHost(@TempDir Path directory) {
+        var type = GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
+        application(directory).withBean(GroupType.class, () -> type).run(context -> {
+            assertThat(context).hasSingleBean(PaxosMetrics.class).doesNotHaveBean(PaxosNode.class);
+            assertThat(context.getBean(PaxosHost.class).types()).contains(type);
+        });
+    }
+
+    @Test
+    void theSqlModuleGivesADataSource(@TempDir Path directory) {
+        application(directory).run(context -> {
+            assertThat(context).hasSingleBean(PaxosMetrics.class);
+            try (var connection = context.getBean(DataSource.class).getConnection();
+                    var statement = connection.createStatement();
+                    var rows = statement.executeQuery("SELECT 1")) {
+                assertThat(rows.next()).isTrue();
+            }
+        });
+    }
+
+    @Test
+    void aMisspelledKeyFailsTheStart(@TempDir Path directory) {
+        application(directory)
+                .withPropertyValues("multipaxos.bnd=x")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("multipaxos.bind"));
+    }
+}
