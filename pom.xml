@@ -44,6 +44,10 @@
     <module>paxos-live</module>
     <module>paxos-tools</module>
     <module>paxos-sql</module>
+    <module>integrations/paxos-codecs</module>
+    <module>integrations/paxos-settings</module>
+    <module>integrations/paxos-shaded</module>
+    <module>integrations/paxos-spring-boot-starter</module>
     <module>examples</module>
     <module>examples/getting-started</module>
     <module>examples/metadata</module>

@@ -63,6 +63,26 @@
       </dependency>
       <dependency>
         <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-codecs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-settings</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-shaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-live</artifactId>
         <version>${project.version}</version>
       </dependency>

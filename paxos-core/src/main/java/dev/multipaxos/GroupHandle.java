@@ -68,4 +68,12 @@ public interface GroupHandle<C, R> {
      * @return the result; see {@link #propose(Object, Duration)}
      */
     CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline);
+
+    /**
+     * {@return the change feed, which delivers the executed commands in order} All implementations in this library
+     * support it.
+     */
+    default ChangeFeed<C> changeFeed() {
+        throw new UnsupportedOperationException(getClass().getName() + " has no change feed");
+    }
 }

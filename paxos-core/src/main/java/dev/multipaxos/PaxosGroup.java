@@ -55,6 +55,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
         return name;
     }
 
+ @Override public ChangeFeed<C> changeFeed() { return ChangeFeed.by((request, deadline) -> call(deadline, (open, left) -> open.node().feed(request, left)), type.commands(), callDeadline); }
+
     @Override
     public Duration defaultDeadline() {
         return callDeadline;

@@ -53,9 +53,11 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     private final Launcher<NodeRuntime<C, R>> launcher;
  private final DeferredRuntime<NodeRuntime<C, R>> runtime;
     private final StateMachine<C, R> stateMachine;
-    private final Duration callDeadline;
+    private final Codec<C> commandCodec;
+ private final Duration callDeadline;
 
-    private PaxosNode(Launcher<NodeRuntime<C, R>> launcher, StateMachine<C, R> stateMachine, Duration callDeadline) {
+    private PaxosNode(Launcher<NodeRuntime<C, R>> launcher, StateMachine<C, R> stateMachine, Codec<C> commandCodec, Duration callDeadline) {
+ this.commandCodec = commandCodec;
         this.launcher = launcher;
  this.runtime = launcher.runtime();
         this.stateMachine = stateMachine;
@@ -210,7 +212,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         return runtime.call(deadline, (node, left) -> node.group().read(freshness, at -> query.get(), left));
     }
 
-    @Override
+    @Override public ChangeFeed<C> changeFeed() { return ChangeFeed.by((request, deadline) -> runtime.call(deadline, (node, left) -> node.group().feed(request, left)), commandCodec, callDeadline); }
+
+ @Override
     public CompletableFuture<Long> snapshot() {
         return runtime.call(callDeadline, (node, left) -> node.group().snapshot());
     }
@@ -659,8 +663,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                             commands,
                             answers,
                             join, priority)),
-                    stateMachine,
-                    timing.callDeadline());
+                    stateMachine, commands, timing.callDeadline());
         }
 
         private List<String> problems(MemberIdentityConfig self) {

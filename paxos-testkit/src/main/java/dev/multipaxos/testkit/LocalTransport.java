@@ -54,6 +54,9 @@ final class LocalTransport implements Transport {
     private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the destinations of sent frames
     // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
+    // A node that was started with cluster(…) may have an id that differs from the number of its transport.
+    private final Map<Integer, Integer> numbers = new ConcurrentHashMap<>();
+    private volatile int id;
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();
     private final Map<LocalTransport, List<Queued>> unflushed = new HashMap<>(); // owned by the sending thread
     // Bytes queued for this node and its clients, flushed or not.
@@ -71,6 +74,7 @@ final class LocalTransport implements Transport {
     LocalTransport(LocalNetwork network, int node) {
         this.network = network;
         this.node = node;
+ this.id = node;
         this.thread = new Thread(this::run, "local-" + node);
     }
 
@@ -96,6 +100,7 @@ final class LocalTransport implements Transport {
 
     @Override
     public void connect(int peer, String address) {
+ numbers.put(peer, address.matches("local:[0-9]{1,9}") ? LocalNetwork.nodeAt(address) : peer);
         synchronized (lock) {
             wanted.add(peer);
             lock.notifyAll();
@@ -136,8 +141,8 @@ final class LocalTransport implements Transport {
         if (target.isFull(frame)) {
             return false;
         }
-        if (!network.isLost(node, peer) && frame.length() <= target.frameBytesMax) {
-            queue(target, frame, () -> target.receiver().onPeer(node, frame));
+        if (!network.isLost(node, target.node) && frame.length() <= target.frameBytesMax) {
+            queue(target, frame, () -> target.receiver().onPeer(id, frame));
         }
         return true;
     }
@@ -155,11 +160,11 @@ final class LocalTransport implements Transport {
             target.bulkBytes.addAndGet(-bytes);
             return false;
         }
-        boolean arrives = !network.isLost(node, peer) && frame.length() <= target.frameBytesMax;
+        boolean arrives = !network.isLost(node, target.node) && frame.length() <= target.frameBytesMax;
         target.deliverBulk(() -> {
             target.bulkBytes.addAndGet(-bytes);
             if (arrives) {
-                target.receiver().onBulk(node, frame);
+                target.receiver().onBulk(id, frame);
             }
         });
         return true;
@@ -224,7 +229,7 @@ final class LocalTransport implements Transport {
     @Override
     public void flush() {
         unflushed.forEach((target, frames) -> {
-            if (!closed && (target == this || links.get(target.node) == target)) {
+            if (!closed && (target == this || links.containsValue(target))) {
                 target.deliver(frames);
             } else {
                 frames.forEach(Queued::drop);
@@ -310,12 +315,12 @@ final class LocalTransport implements Transport {
     }
 
     private void ensureConnected(int peer) {
-        LocalTransport target = network.find(peer);
+        LocalTransport target = network.find(numbers.getOrDefault(peer, peer));
         if (connected.get(peer) == target) {
             return;
         }
         dropLink(peer);
-        if (target == null || network.isCut(node, peer)) {
+        if (target == null || network.isCut(node, target.node)) {
             return;
         }
         Verdict ours = handshake(peer, target);
@@ -337,7 +342,7 @@ final class LocalTransport implements Transport {
      */
     private @Nullable Verdict handshake(int peer, LocalTransport target) {
         synchronized (network) {
-            if (network.find(peer) != target) {
+            if (network.find(target.node) != target) {
                 return null;
             }
             Verdict theirs =
@@ -345,7 +350,8 @@ final class LocalTransport implements Transport {
             if (theirs.refusal() != null && theirs.answer().length() == 0) {
                 return theirs;
             }
-            Bytes answer = theirs.refusal() != null
+            id = theirs.node() == 0 ? id : theirs.node();
+ Bytes answer = theirs.refusal() != null
                     ? theirs.answer()
                     : target.receiver().hello(0);
             return receiver().onHello(peer, "local-" + peer, answer);

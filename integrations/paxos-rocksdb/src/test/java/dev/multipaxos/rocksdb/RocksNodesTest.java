@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.ChangeFeed;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -278,5 +279,17 @@ class RocksNodesTest {
             assertThat(seen).doesNotHaveDuplicates();
             assertThat(watch.ended()).isNotDone();
         }
+    }
+
+    @Test
+    void a_cursor_is_kept_in_the_store_and_retains_the_journal() {
+        ChangeFeed.Cursor cursor = start(1, 1).changeFeed().openCursor("index").join();
+        node(1).propose("increment").join();
+        passLog(node(1), tables.values());
+        close();
+
+        ChangeFeed<String> feed = start(1, 1).changeFeed();
+        assertThat(feed.cursors().join()).containsExactly(cursor);
+        assertThat(feed.read(cursor.position(), Duration.ZERO).join().changes()).extracting(ChangeFeed.Change::command).startsWith("increment");
     }
 }

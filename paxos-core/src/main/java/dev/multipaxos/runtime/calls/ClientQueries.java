@@ -1,5 +1,11 @@
 package dev.multipaxos.runtime.calls;
 
+import java.util.function.BiFunction;
+import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import java.util.Objects;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
@@ -62,6 +68,7 @@ final class ClientQueries {
     private final RequestBudget requestBudget;
     private final RequestBudget watching;
     private final IntSupplier knownLeader;
+ private @Nullable BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed;
 
     ClientQueries(
             GroupConfig<?, ?> settings,
@@ -109,6 +116,8 @@ final class ClientQueries {
         reads.giveUp(read -> read instanceof ClientQuery query && query.connection == connection);
     }
 
+ void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> by) { feed = by; }
+
     /** Truncates an error text, so that text from the application cannot overflow a frame. */
     static Bytes clipped(String text) {
         return Bytes.utf8(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX));
@@ -123,11 +132,12 @@ final class ClientQueries {
         private final int bytes;
         private final ReadTerms terms;
         private final long known;
+ private final boolean isFeed;
         private final long deadline;
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        private volatile boolean hasView; // whether the first evaluation on a view is in progress
+        private volatile boolean hasView; // whether a feed request or the first evaluation on a view is running
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
         private long reportedNanos; // when the query arrived or was last reported as running
@@ -140,7 +150,8 @@ final class ClientQueries {
             this.id = query.id();
             this.bytes = query.query().length();
             this.terms = query.terms();
-            this.known = query.known();
+            this.isFeed = query.isFeed();
+ this.known = query.known();
             this.query = query.query();
             this.deadline = deadline;
         }
@@ -172,7 +183,7 @@ final class ClientQueries {
 
         @Override
         public void expire(String why) {
-            if (hasView) { // A retry would only occupy another query thread.
+            if (isFeed) { end(Status.UNKNOWN, Bytes.EMPTY); } else if (hasView) { // A retry would only occupy another query thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
                 continueWatch();
@@ -198,12 +209,13 @@ final class ClientQueries {
             if (asked == null) {
                 return true;
             }
-            String refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, Action.READ);
+            String refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, isFeed ? Action.OPERATE : Action.READ);
             if (refusal != null) {
                 end(Status.QUERY_FAILED, clipped(refusal));
                 return true;
             }
-            QueryRunner runner = execution.queryRunner();
+            if (isFeed) { serveFeed(asked); return true; }
+ QueryRunner runner = execution.queryRunner();
             if (runner != null && !execution.hasService()) {
                 return runOnView(runner, asked, at, mayAnswer);
             }
@@ -292,6 +304,15 @@ final class ClientQueries {
                 reject("the result of " + answer.length() + " bytes does not fit into a frame of " + answerBytesMax);
             } else {
                 end(Status.OK, answer, slot);
+            }
+        }
+
+        private void serveFeed(Bytes request) {
+            try {
+                hasView = true;
+                CompletableFuture<?> unused = Objects.requireNonNull(feed).apply(FeedRequest.decode(request), deadline).thenAccept(response -> respond(response.encode()));
+            } catch (WireException e) {
+                reject(String.valueOf(e.getMessage()));
             }
         }
 

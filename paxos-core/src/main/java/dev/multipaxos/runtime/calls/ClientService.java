@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
 import java.util.function.BiFunction;
 import java.util.concurrent.CompletableFuture;
 import dev.multipaxos.wire.client.DiscoveryResponse;
@@ -120,7 +122,10 @@ public final class ClientService {
         discovery = by;
     }
 
-    public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
+    /** Sets the change feed, which receives a request and its deadline. Must be called before the first frame. */
+ public void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed) { queries.setFeed(feed); }
+
+ public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
         Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller));
         try {
             ClientMessage message = ClientCodec.decode(frame);

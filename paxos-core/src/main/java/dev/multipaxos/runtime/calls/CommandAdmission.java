@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.AdmittingStateMachine.Sender;
 import dev.multipaxos.Codec;
@@ -112,7 +113,7 @@ public final class CommandAdmission<C> {
         public @Nullable String problem(CommandReader command) {
             replacement = null;
             String problem = first.problem(command);
-            if (problem != null || command.kind() != Command.Kind.APPLY) {
+            if (problem != null || command.kind() != Command.Kind.APPLY || command.session() == MetadataUpdate.SESSION) {
                 return problem;
             }
             Decision decision = decide(sender, command.payload());

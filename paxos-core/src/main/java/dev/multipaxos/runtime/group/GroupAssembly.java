@@ -1,5 +1,8 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.runtime.feed.FeedLog;
+import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.DiscoveryService;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
@@ -141,6 +144,7 @@ public final class GroupAssembly {
     private final AdmissionControl admissionControl;
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
+ private final FeedService feed;
  private final @Nullable AutomaticJoin automaticJoin;
 
     /**
@@ -323,7 +327,9 @@ public final class GroupAssembly {
                 clock);
         MetadataProposer metadata = new MetadataProposer(execution.metadata(), leadership, handshake, reads, requestBudget, clock,
                 identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
-        automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
+        feed = feed(metadata);
+ clients.setFeed(feed::serve);
+ automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
         if (!start.address().isEmpty()) {
             String cluster = start.cluster().isEmpty() ? identity.founding().name() : start.cluster();
             clients.setDiscovery(new DiscoveryService(cluster, identity, changes, handshake, founding, connected, metadata, clock)::respond);
@@ -355,9 +361,7 @@ public final class GroupAssembly {
                         proposals,
                         reads,
                         leaderCalls,
-                        memberRequests,
-                        transfers,
-                        divergenceDetector,
+                        memberRequests, feed, transfers, divergenceDetector,
                         levels),
                 leadership,
                 admissionControl,
@@ -563,6 +567,11 @@ public final class GroupAssembly {
         return new Batcher(batchBytes, requestBudget, logClock, grace);
     }
 
+    private FeedService feed(MetadataProposer proposer) {
+        FeedLog log = new FeedLog(driver.replica(), apply, journal, reader, execution.metadata(), Math.min(PART_BYTES_MAX, gatheredBytesMax() / 2));
+        return new FeedService(new FeedService.Parts(log, proposer, reads, mailbox, outbox, handshake, requestBudget, clock), identity.firstNumber());
+    }
+
     private ClientService clients(Batcher batcher) {
         return new ClientService(
                 settings,
@@ -594,7 +603,8 @@ public final class GroupAssembly {
                 transfers::lowestNeeded,
                 slot -> driver.handle(new Input.Snapshotted(slot)),
                 transfers::discardBefore);
-        Snapshots made = new Snapshots(
+        trim.retainForCursors(execution.metadata()::retainedFrom);
+ Snapshots made = new Snapshots(
                 node,
                 settings.retention(),
                 recoveredState.initialSnapshotState(),
@@ -619,7 +629,9 @@ public final class GroupAssembly {
         if (execution.hasService()) {
             upgrade.wantServices();
         }
-        if (execution.hasMachineOf(OrderedStateMachine.class)) {
+        // A cluster with a name has never run an earlier version, so the raised level prevents no rollback.
+ boolean isNew = !identity.founding().name().isEmpty() && identity.group() != BootstrapConfig.CATALOG;
+ if (isNew || execution.hasMachineOf(OrderedStateMachine.class)) {
             upgrade.wantOrder();
         }
         return upgrade;
@@ -810,6 +822,8 @@ public final class GroupAssembly {
 
     /** {@return the task that makes this node a member; null unless the node joins automatically} */
  public @Nullable AutomaticJoin automaticJoin() { return automaticJoin; }
+
+ FeedService feed() { return feed; }
 
  MemberRequests memberRequests() {
         return memberRequests;

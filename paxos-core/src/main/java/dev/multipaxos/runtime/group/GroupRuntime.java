@@ -1,5 +1,8 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
@@ -194,6 +197,20 @@ public final class GroupRuntime<C, R> {
             return refused(overloaded());
         }
         return submit(new ReadCall<>(requestBudget, freshness, runner, open, deadlineNanos));
+    }
+
+    /** Implements {@link dev.multipaxos.ChangeFeed.Carrier}. The future completes on a callback thread. */
+    public CompletableFuture<Bytes> feed(Bytes encoded, Duration deadline) {
+        long deadlineNanos = deadline(deadline);
+        try {
+            FeedRequest request = FeedRequest.decode(encoded);
+            return read(Freshness.of(Consistency.LINEARIZABLE), at -> assembly.feed().serve(request, deadlineNanos), deadline)
+                    .thenCompose(served -> served)
+                    .whenCompleteAsync((response, failure) -> {}, callbacks::execute)
+                    .thenApply(FeedResponse::encode);
+        } catch (WireException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#callLeader}. */

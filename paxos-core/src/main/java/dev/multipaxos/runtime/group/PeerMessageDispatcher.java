@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
@@ -61,7 +62,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
-            MemberRequests memberRequests,
+            MemberRequests memberRequests, FeedService feed,
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
             ClusterFeatureLevels levels) {}
@@ -269,7 +270,9 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.reads().onReadIndex(from, question);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request && request.isFeed()) { parts.feed().onRequest(from, request);
+ } else if (controlMessage instanceof ControlMessage.ServiceResponse response && response.isFeed()) { parts.feed().onResponse(response);
+ } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
             parts.memberRequests().onRequest(from, request, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             parts.leaderCalls().onResponse(from, response);

@@ -34,7 +34,7 @@ public record DiscoveryService(String cluster, NodeIdentity identity, MemberChan
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // A caller has no name only if the transport accepts plaintext, in which case it may also connect as a member.
+        // A caller has no name if there is no authorizer, or if the transport accepts plaintext even from members.
         String problem = caller.name().isEmpty() || Permission.isMember(caller) ? proposer.problem()
                 : "the certificate of " + caller.name() + " identifies a client, not a member";
         if (!problem.isEmpty()) {

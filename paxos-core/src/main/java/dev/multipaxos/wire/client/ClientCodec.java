@@ -101,7 +101,7 @@ public final class ClientCodec {
         if (message instanceof ClientMessage.Submit submit) {
             return submit.commands();
         } else if (message instanceof ClientMessage.Query query) {
-            return query.query();
+            return query.isFeed() ? Bytes.EMPTY : query.query();
         } else if (message instanceof ClientMessage.Results results) {
             return HeaderFields.concatenated(results.results().stream()
                     .map(ClientMessage.Result::payload)
@@ -164,9 +164,7 @@ public final class ClientCodec {
         } else if (message instanceof ClientMessage.Query query) {
             return new DecodedHeader(
                     ClientHead.QUERY_FIELD_NUMBER,
-                    ClientProto.Query.newBuilder()
-                            .setId(query.id())
-                            .setBodyBytes(query.query().length())
+                    (query.isFeed() ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query())) : ClientProto.Query.newBuilder().setBodyBytes(query.query().length())).setId(query.id())
                             .setLinearizable(query.terms().guarantee() != Guarantee.LOCAL)
                             .setLease(query.terms().guarantee() == Guarantee.LEASE)
                             .setQuorum(query.terms().guarantee() == Guarantee.QUORUM)
@@ -259,7 +257,7 @@ public final class ClientCodec {
                                 HeaderFields.notNegative("the minimum slot of a query", query.getAfterSlot()),
                                 HeaderFields.notNegative("the maximum staleness", query.getAgeNanos())),
                         query.getKnown(),
-                        body.take(query.getBodyBytes()));
+                        query.hasFeed() ? Bytes.wrap(query.getFeed().toByteArray()) : body.take(query.getBodyBytes()), query.hasFeed());
             }
             case ClientHead.RESULTS_FIELD_NUMBER -> {
                 return results(in, body);

@@ -38,8 +38,12 @@ public sealed interface ClientMessage {
      *     is given, the member responds when the result changes. After a few seconds without a change, the member
      *     responds with {@link Status#UNKNOWN}
      * @param query the application's bytes, for {@code StateMachine.query}
+     * @param isFeed whether {@code query} is instead an encoded {@link FeedRequest}
      */
-    record Query(long id, ReadTerms terms, long known, Bytes query) implements ClientMessage {
+    record Query(long id, ReadTerms terms, long known, Bytes query, boolean isFeed) implements ClientMessage {
+        /** Creates a query for the state machine. */
+        public Query(long id, ReadTerms terms, long known, Bytes query) { this(id, terms, known, query, false); }
+
         /** Creates an ordinary read that specifies only a consistency guarantee. */
         public Query(long id, ReadTerms.Guarantee guarantee, Bytes query) {
             this(id, new ReadTerms(guarantee), 0, query);

@@ -64,16 +64,24 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender; a repeated request keeps its id
      * @param payload the request, encoded like a command
+     * @param isFeed whether the request is instead for a part of the change feed that the sender lacks
      */
-    record ServiceRequest(long id, Bytes payload) implements ControlMessage {}
+    record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
+        /** Creates a request for the state machine. */
+        public ServiceRequest(long id, Bytes payload) { this(id, payload, false); }
+    }
 
     /**
      * The response to {@link ServiceRequest}.
      *
      * @param id the request id
      * @param status the outcome, which determines the meaning of the payload
+     * @param isFeed whether the request was for the change feed
      */
-    record ServiceResponse(long id, Status status, Bytes payload) implements ControlMessage {
+    record ServiceResponse(long id, Status status, Bytes payload, boolean isFeed) implements ControlMessage {
+        /** Creates a response of the state machine. */
+        public ServiceResponse(long id, Status status, Bytes payload) { this(id, status, payload, false); }
+
         /** The outcome of a request. */
         public enum Status {
             /** The payload is the response, encoded like a result. */

@@ -24,7 +24,7 @@ final class ServiceFields {
         return new DecodedHeader(
                 PeerHead.SERVICE_REQUEST_FIELD_NUMBER,
                 PeerProto.ServiceRequest.newBuilder()
-                        .setId(request.id())
+                        .setId(request.id()).setFeed(request.isFeed())
                         .setBodyBytes(request.payload().length())
                         .build());
     }
@@ -39,7 +39,7 @@ final class ServiceFields {
         return new DecodedHeader(
                 PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
                 PeerProto.ServiceResponse.newBuilder()
-                        .setId(response.id())
+                        .setId(response.id()).setFeed(response.isFeed())
                         .setBodyBytes(response.payload().length())
                         .setStatus(status)
                         .build());
@@ -47,7 +47,7 @@ final class ServiceFields {
 
     static ServiceRequest readRequest(CodedInputStream in, Body body) throws IOException {
         PeerProto.ServiceRequest request = HeaderFields.readMessage(in, REQUEST);
-        return new ServiceRequest(request.getId(), body.take(request.getBodyBytes()));
+        return new ServiceRequest(request.getId(), body.take(request.getBodyBytes()), request.getFeed());
     }
 
     static ServiceResponse readResponse(CodedInputStream in, Body body) throws IOException {
@@ -60,6 +60,6 @@ final class ServiceFields {
             default ->
                 throw HeaderFields.bad("a service response with the unknown status " + response.getStatusValue());
         };
-        return new ServiceResponse(response.getId(), status, body.take(response.getBodyBytes()));
+        return new ServiceResponse(response.getId(), status, body.take(response.getBodyBytes()), response.getFeed());
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -135,6 +136,8 @@ public final class HostClient implements AutoCloseable {
         public Watch watch(C query, Consumer<? super R> listener) {
             return calls.watch(query, listener);
         }
+
+ @Override public ChangeFeed<C> changeFeed() { return calls.changeFeed(defaultDeadline()); }
 
         /**
          * Runs a query on the nearest host, with the client's default deadline.

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
@@ -109,6 +110,8 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
     public Watch watch(C query, Consumer<? super R> listener) {
         return calls.watch(query, listener);
     }
+
+ @Override public ChangeFeed<C> changeFeed() { return calls.changeFeed(defaultDeadline()); }
 
     /**
      * Returns the interface for changing the cluster's membership, like {@link dev.multipaxos.PaxosNode#members} on a

@@ -37,7 +37,7 @@ public final class GroupFounding {
                 quorums.phase2(),
                 entry.founders().stream()
                         .map(founder -> new BootstrapConfig.Founder(founder, address))
-                        .toList());
+                        .toList()).withName(hosts.name());
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
@@ -26,11 +27,12 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * @param known for a watch, the digest of the last result; otherwise 0
      */
     public record Request(
-            @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known) {
-        private static final Request COMMAND = new Request(null, null, false, 0);
+            @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known, boolean isFeed) {
+ static final Request FEED = new Request(Freshness.of(Consistency.LINEARIZABLE), null, false, 0, true);
+ private static final Request COMMAND = new Request(null, null, false, 0, false);
 
         public static Request command(@Nullable Bookmark bookmark) {
-            return bookmark == null ? COMMAND : new Request(null, bookmark, false, 0);
+            return bookmark == null ? COMMAND : new Request(null, bookmark, false, 0, false);
         }
 
         /**
@@ -42,8 +44,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             return new Request(
                     freshness,
                     freshness.bookmark(),
-                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()),
-                    known);
+                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()), known, false);
         }
     }
 
@@ -104,6 +105,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     boolean prefersNearest() {
         return request.nearest();
     }
+
+ boolean isFeed() { return request.isFeed(); }
 
     /** {@return the requirements that a query sends to the given {@linkplain Route#hostedGroup group}} */
     public ReadTerms terms(int hostedGroup) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
@@ -39,6 +40,11 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
         thread.register(watch);
         watch.ask();
         return watch;
+    }
+
+    public ChangeFeed<C> changeFeed(Duration deadline) {
+        RemoteCalls<Bytes, Bytes> raw = new RemoteCalls<>(thread, group, Codec.bytes(), Codec.bytes());
+        return ChangeFeed.by((request, timeout) -> raw.call(ClientCall.Request.FEED, request, timeout), commands, deadline);
     }
 
     private CompletableFuture<R> call(ClientCall.Request request, C command, Duration deadline) {

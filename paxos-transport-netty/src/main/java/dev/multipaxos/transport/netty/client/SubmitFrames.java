@@ -59,8 +59,8 @@ public final class SubmitFrames {
     }
 
     /** Queues a query under the next id. Returns false if the queue is full. */
-    boolean send(Route to, ReadTerms terms, long known, Bytes query) {
+    boolean send(Route to, ReadTerms terms, long known, Bytes query, boolean isFeed) {
         lastId++;
-        return to.offer(new ClientMessage.Query(lastId, terms, known, query));
+        return to.offer(new ClientMessage.Query(lastId, terms, known, query, isFeed));
     }
 }

@@ -1,0 +1,262 @@
+package dev.multipaxos;
+
+import dev.multipaxos.bytes.Bytes;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import java.util.List;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.wire.Names;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.multipaxos.wire.PeerText;
+import java.util.concurrent.ThreadLocalRandom;
+/**
+ * Delivers the commands that a group has executed, in order and without the duplicates that retries leave in the log.
+ * The consumer pulls pages, so a slow consumer never delays commands. See {@code docs/guide/change-feed.md}.
+ *
+ * <p>All methods are thread-safe, and none blocks. Futures complete on threads that may block. They fail with a {@link
+ * ChangeFeedException} or with a {@link PaxosException}. Every call is safe to retry.
+ *
+ * @param <C> the type of commands
+ */
+public final class ChangeFeed<C> {
+    /** The amount of log that a cursor keeps by default: 1 GiB. */
+    public static final long RETAINED_BYTES = 1L << 30;
+
+    private static final Duration WAIT_MAX = Duration.ofSeconds(5);
+
+    /**
+     * A position in the log, which is the same on all members. The positions of consecutive changes may have gaps.
+     *
+     * @param slot the slot, starting at 1; see {@link StateMachine.Context#slot}
+     * @param index the index within the slot, starting at 0
+     */
+    public record Position(long slot, int index) implements Comparable<Position> {
+        /** Checks the ranges. */
+        public Position {
+            if (slot < 1 || index < 0) {
+                throw new IllegalArgumentException("slots start at 1 and indexes at 0, but the position is " + slot + "/" + index);
+            }
+        }
+
+        /** {@return the position from which to resume after the change at this position} */
+        public Position next() {
+            return new Position(slot, index + 1);
+        }
+
+        @Override
+        public int compareTo(Position other) {
+            return slot == other.slot ? Integer.compare(index, other.index) : Long.compare(slot, other.slot);
+        }
+    }
+
+    /**
+     * An executed command.
+     *
+     * @param position its position
+     * @param command the command, as the state machine received it
+     * @param <C> the type of commands
+     */
+    public record Change<C>(Position position, C command) {}
+
+    /**
+     * The result of a read.
+     *
+     * @param changes up to 256 KiB of commands, or one larger command. The list can be empty although more changes
+     *     follow
+     * @param next the position for the next read
+     * @param <C> the type of commands
+     */
+    public record Page<C>(List<Change<C>> changes, Position next) {}
+
+    /**
+     * A named position that the group replicates. The members keep their journals from that position on.
+     *
+     * @param name the name
+     * @param id distinguishes the cursor from a deleted one with the same name
+     * @param position the position from which the consumer resumes
+     * @param retainedBytesMax the maximum amount of log that the cursor keeps
+     * @param isOverLimit whether more log than that follows the position, so that the cursor no longer keeps it
+     */
+    public record Cursor(String name, long id, Position position, long retainedBytesMax, boolean isOverLimit) {}
+
+    /**
+     * Processes the changes of a subscription.
+     *
+     * @param <C> the type of commands
+     */
+    @FunctionalInterface
+    public interface Handler<C> {
+        /**
+         * Processes changes. This method may block.
+         *
+         * @param changes at least one change
+         * @throws Exception to receive the same changes again after a pause; the exception is logged
+         */
+        void handle(List<Change<C>> changes) throws Exception;
+    }
+
+    /** Sends requests to a member. Only the library implements this interface. */
+    @FunctionalInterface
+    public interface Carrier {
+        /**
+         * Sends a request.
+         *
+         * @param request the encoded request
+         * @param deadline the timeout
+         * @return the encoded response
+         */
+        CompletableFuture<Bytes> send(Bytes request, Duration deadline);
+    }
+
+    private final Carrier carrier;
+    private final Codec<C> codec;
+    private final Duration deadline;
+    private final long retainedBytes;
+
+    private ChangeFeed(Carrier carrier, Codec<C> codec, Duration deadline, long retainedBytes) {
+        this.carrier = carrier;
+        this.codec = codec;
+        this.deadline = deadline;
+        this.retainedBytes = retainedBytes;
+    }
+
+    /**
+     * Creates a feed. Applications call {@link GroupHandle#changeFeed} instead.
+     *
+     * @param carrier sends the requests
+     * @param codec the codec for commands
+     * @param deadline the timeout of a request
+     * @param <C> the type of commands
+     * @return the feed
+     */
+    public static <C> ChangeFeed<C> by(Carrier carrier, Codec<C> codec, Duration deadline) {
+        return new ChangeFeed<>(carrier, codec, deadline, RETAINED_BYTES);
+    }
+
+    /**
+     * Sets the limit that {@link #openCursor} and {@link #subscribe} give to a cursor.
+     *
+     * @param bytes the amount of log that each member keeps for the cursor, at least 64 KiB
+     * @return a feed with that limit
+     */
+    public ChangeFeed<C> withRetainedBytes(long bytes) {
+        if (bytes < FeedRequest.RETAINED_BYTES_MIN) {
+            throw new IllegalArgumentException("a cursor must retain at least 64 KiB, not " + bytes + " bytes");
+        }
+        return new ChangeFeed<>(carrier, codec, deadline, bytes);
+    }
+
+    /**
+     * Opens a cursor, and passes all changes after it to a handler on a new daemon thread. The cursor is committed
+     * about once a second, so a later subscription may receive some changes again. Failed requests are retried.
+     *
+     * @param cursor the name of the cursor; see {@link #openCursor}
+     * @param handler processes the changes
+     * @return the subscription. It {@linkplain Watch#ended ends} after it was closed and its handler has returned, or
+     *     when it fails permanently
+     */
+    public Watch subscribe(String cursor, Handler<C> handler) {
+        return FeedSubscription.start(this, checked(cursor), Objects.requireNonNull(handler, "handler"));
+    }
+
+    /**
+     * Reads the changes from a position on.
+     *
+     * @param from the first position to include
+     * @param wait the longest time to wait if the position is at the end of the log; it is capped at 5 s
+     * @return the page
+     */
+    public CompletableFuture<Page<C>> read(Position from, Duration wait) {
+        if (wait.isNegative()) {
+            throw new IllegalArgumentException("the time to wait must not be negative, but is " + wait);
+        }
+        int millis = (int) (wait.compareTo(WAIT_MAX) > 0 ? WAIT_MAX : wait).toMillis();
+        return send(new FeedRequest(null, from.slot(), from.index(), millis))
+                .thenApply(page -> new Page<>(page.commands().stream().map(this::decode).toList(), new Position(page.nextSlot(), page.nextIndex())));
+    }
+
+    private Change<C> decode(FeedResponse.Executed command) {
+        Position position = new Position(command.slot(), command.index());
+        try {
+            return new Change<>(position, codec.decode(command.payload()));
+        } catch (RuntimeException e) {
+            throw new IllegalStateException("the consumer's codec cannot decode the command at " + position + ": " + e, e);
+        }
+    }
+
+    /** {@return a position after every command that was acknowledged before this call} */
+    public CompletableFuture<Position> end() {
+        return update(null).thenApply(response -> new Position(response.nextSlot(), 0));
+    }
+
+    /** {@return all cursors of the group, sorted by name} */
+    public CompletableFuture<List<Cursor>> cursors() {
+        return update(null).thenApply(ChangeFeed::cursors);
+    }
+
+    private static List<Cursor> cursors(FeedResponse response) {
+        return response.cursors().stream().map(stored -> new Cursor(stored.name(), stored.id(), new Position(stored.slot(), stored.index()), stored.retainedBytesMax(), !stored.retains())).toList();
+    }
+
+    /**
+     * Returns the cursor with a name, and first creates it at the end of the log if necessary. A group can have 64
+     * cursors.
+     *
+     * @param name a case-sensitive name of up to 128 bytes
+     * @return the cursor
+     */
+    public CompletableFuture<Cursor> openCursor(String name) {
+        long id = ThreadLocalRandom.current().nextLong();
+        return update(new MetadataUpdate(MetadataUpdate.Kind.OPEN_CURSOR, checked(name), id, 0, 0, retainedBytes))
+                .thenApply(response -> cursors(response).stream().filter(cursor -> cursor.name().equals(name)).findAny()
+                        .orElseThrow(() -> new ChangeFeedException(ChangeFeedException.Reason.TOO_MANY_CURSORS,
+                                "cursor " + PeerText.quoted(name) + " was not created, because the group has the maximum of " + GroupMetadata.CURSORS_MAX + " cursors: delete one")));
+    }
+
+    /**
+     * Moves a cursor forward, which releases the log before it. A cursor never moves back.
+     *
+     * @param cursor the cursor
+     * @param next the position from which the consumer will resume, usually {@link Page#next}
+     * @return the updated cursor
+     */
+    public CompletableFuture<Cursor> commit(Cursor cursor, Position next) {
+        return update(new MetadataUpdate(MetadataUpdate.Kind.COMMIT_CURSOR, cursor.name(), cursor.id(), next.slot(), next.index(), 0))
+                .thenApply(response -> cursors(response).stream().filter(stored -> stored.id() == cursor.id()).findAny()
+                        .orElseThrow(() -> new ChangeFeedException(ChangeFeedException.Reason.CURSOR_DELETED, "cursor " + PeerText.quoted(cursor.name()) + " was deleted, or belongs to another group")));
+    }
+
+    /**
+     * Deletes a cursor, which releases the log that it keeps.
+     *
+     * @param name the name of the cursor
+     * @return whether the cursor existed
+     */
+    public CompletableFuture<Boolean> deleteCursor(String name) {
+        checked(name);
+        return cursors().thenCompose(all -> all.stream().filter(cursor -> cursor.name().equals(name)).findAny()
+                .map(cursor -> update(new MetadataUpdate(MetadataUpdate.Kind.DELETE_CURSOR, name, cursor.id(), 0, 0, 0)).thenApply(response -> true))
+                .orElseGet(() -> CompletableFuture.completedFuture(false)));
+    }
+
+    private static String checked(String name) {
+        return Names.check("cursor", name, FeedRequest.NAME_BYTES_MAX);
+    }
+
+    private CompletableFuture<FeedResponse> update(@Nullable MetadataUpdate update) {
+        return send(new FeedRequest(update, 0, 0, 0));
+    }
+
+    private CompletableFuture<FeedResponse> send(FeedRequest request) {
+        return carrier.send(request.encode(), deadline.plusMillis(request.waitMillis())).thenApply(FeedResponse::decode).thenApply(response -> switch (response.outcome()) {
+            case OK -> response;
+            case TRUNCATED -> throw new ChangeFeedException(ChangeFeedException.Reason.TRUNCATED, response.problem());
+            case AFTER_END -> throw new ChangeFeedException(ChangeFeedException.Reason.AFTER_END, response.problem());
+            case UNAVAILABLE -> throw request.update() == null ? new PaxosException.Unavailable(response.problem()) : new PaxosException.OutcomeUnknown(response.problem());
+        });
+    }
+}

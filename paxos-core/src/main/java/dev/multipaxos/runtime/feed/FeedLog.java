@@ -1,0 +1,105 @@
+package dev.multipaxos.runtime.feed;
+
+import dev.multipaxos.runtime.execution.Applier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.CommandReader;
+import java.util.function.Consumer;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import java.util.List;
+import dev.multipaxos.runtime.journal.LogReader;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.SlotState;
+import dev.multipaxos.wire.stored.StoredMetadata;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.wire.WireException;
+/**
+ * Reads executed commands from this member's own log: from memory if possible, and otherwise from the journal. Called
+ * on the event loop.
+ *
+ * @param pageBytes the size at which a page ends; a page always has room for one command
+ */
+public record FeedLog(Replica replica, Applier apply, JournalWriter journal, LogReader reader, GroupMetadata metadata, int pageBytes) {
+    private static final int SLOTS_MAX = 2_048;
+    private static final FeedResponse MISSING = FeedResponse.failed(FeedResponse.Outcome.TRUNCATED, "");
+    private static final FeedResponse LATER = FeedResponse.failed(FeedResponse.Outcome.UNAVAILABLE, "");
+
+    /** Reads a page. The receiver is called on the event loop or on the thread that reads the journal. */
+    void read(long from, int index, Consumer<FeedResponse> receiver) {
+        long executed = Math.min(apply.finishedUpTo(), replica.chosenUpTo());
+        if (apply.isWitness()) { // A witness computes no results, so its sessions can differ from the real ones.
+            receiver.accept(MISSING);
+        } else if (from > executed) {
+            receiver.accept(LATER);
+        } else {
+            long to = Math.min(executed, from + SLOTS_MAX - 1);
+            List<Value> values = inMemory(from, to);
+            long durable = Math.min(to, journal.vouchedUpTo());
+            if (!values.isEmpty()) {
+                receiver.accept(page(from, index, values));
+            } else if (from > durable || !reader.copy(from, durable, pageBytes, found -> receiver.accept(page(from, index, found)))) {
+                receiver.accept(LATER);
+            }
+        }
+    }
+
+    private List<Value> inMemory(long from, long to) {
+        List<Value> values = new ArrayList<>();
+        for (long slot = from; slot <= to; slot++) {
+            Value value = replica.slotState(slot) == SlotState.CHOSEN ? replica.value(slot) : null;
+            if (value == null) {
+                break;
+            }
+            values.add(value);
+        }
+        return values;
+    }
+
+    private FeedResponse page(long from, int fromIndex, List<Value> values) {
+        List<StoredMetadata.Skipped> known = metadata.skippedBetween(from, from + values.size() - 1);
+        if (known == null || values.isEmpty()) {
+            return MISSING;
+        }
+        ArrayDeque<StoredMetadata.Skipped> skipped = new ArrayDeque<>(known);
+        List<FeedResponse.Executed> commands = new ArrayList<>();
+        long bytes = 0;
+        for (int i = 0; i < values.size(); i++) {
+            long slot = from + i;
+            CommandReader command = commands(slot, values.get(i));
+            for (int index = 0; command.next(); index++) {
+                if (!takeSkipped(skipped, slot, index) && (i > 0 || index >= fromIndex) && command.kind() == Command.Kind.APPLY && command.session() != MetadataUpdate.SESSION) {
+                    bytes += command.bytes();
+                    if (bytes > pageBytes && !commands.isEmpty()) {
+                        return FeedResponse.page(commands, slot, index);
+                    }
+                    commands.add(new FeedResponse.Executed(slot, index, command.payload()));
+                }
+            }
+        }
+        return FeedResponse.page(commands, from + values.size(), 0);
+    }
+
+    /** {@return whether a command was skipped} Must be called for every command, in log order. */
+    private static boolean takeSkipped(ArrayDeque<StoredMetadata.Skipped> skipped, long slot, int index) {
+        StoredMetadata.Skipped next = skipped.peek();
+        if (next == null || next.slot() != slot || next.first() > index) {
+            return false;
+        } else if (next.last() == index) {
+            skipped.remove();
+        }
+        return true;
+    }
+
+    private static CommandReader commands(long slot, Value value) {
+        try {
+            return new CommandReader(value instanceof Value.Batch batch ? batch.commands() : Bytes.EMPTY);
+        } catch (WireException e) {
+            throw new IllegalStateException("slot " + slot + " was executed, but its commands cannot be read", e);
+        }
+    }
+}

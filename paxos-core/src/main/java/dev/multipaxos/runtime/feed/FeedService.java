@@ -1,0 +1,218 @@
+package dev.multipaxos.runtime.feed;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.function.BooleanSupplier;
+import dev.multipaxos.runtime.calls.CallEvents;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.leadership.HeldCall;
+import java.util.List;
+import dev.multipaxos.runtime.loop.LoopEvent;
+import dev.multipaxos.runtime.loop.Mailbox;
+import java.util.Map;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.runtime.loop.StopReason;
+import java.util.TreeMap;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.wire.WireException;
+/**
+ * Serves the requests of the change feed (decision 71). A member that has installed a snapshot lacks the log before it,
+ * so it fetches such pages from the other members. Owned by the event loop, except for {@link #serve}.
+ */
+public final class FeedService {
+    /** The collaborators of this class. */
+    public record Parts(FeedLog log, MetadataProposer proposer, PendingReads reads, Mailbox<? extends CallEvents> mailbox, Outbox outbox, Handshake handshake,
+            RequestBudget requestBudget, TurnClock clock) {}
+
+    private static final long PEER_TIMEOUT_NANOS = 2_000_000_000;
+    private static final long WAIT_NANOS_MAX = 5_000_000_000L;
+
+    private final Parts parts;
+    private final FeedLog log;
+    private final Map<Long, FeedCall> fetching = new TreeMap<>(); // by the id of the request to a peer
+    private long lastId;
+
+    public FeedService(Parts parts, long firstId) {
+        this.parts = parts;
+        this.log = parts.log();
+        this.lastId = firstId;
+    }
+
+    /**
+     * Serves a request that has passed a linearizable read barrier. Any thread may call this.
+     *
+     * @return a future that completes on any thread of the node, and fails only if the member stops
+     */
+    public CompletableFuture<FeedResponse> serve(FeedRequest request, long deadlineNanos) {
+        if (!parts.requestBudget().enter(1, 0)) {
+            return CompletableFuture.completedFuture(unavailable("too many calls are pending (Limits.pendingCalls)"));
+        }
+        FeedCall call = new FeedCall(request, deadlineNanos);
+        if (!parts.mailbox().add(call)) {
+            call.refuse(new StopReason(log.replica().self(), null).exception(false));
+        }
+        return call.future();
+    }
+
+    /** Sends a page to a member that lacks it. */
+    public void onRequest(int from, ControlMessage.ServiceRequest message) {
+        Consumer<FeedResponse> respond = response -> onLoop(() -> parts.outbox().send(from, new ControlMessage.ServiceResponse(message.id(), ControlMessage.ServiceResponse.Status.OK, response.encode(), true)));
+        try {
+            FeedRequest request = FeedRequest.decode(message.payload());
+            log.read(Math.max(1, request.slot()), request.index(), respond);
+        } catch (WireException e) {
+            respond.accept(unavailable(String.valueOf(e.getMessage())));
+        }
+    }
+
+    public void onResponse(ControlMessage.ServiceResponse message) {
+        FeedCall call = fetching.remove(message.id());
+        if (call != null) {
+            call.onPeerPage(FeedResponse.decode(message.payload()));
+        }
+    }
+
+    private void onLoop(Runnable task) {
+        LoopEvent<CallEvents> event = loop -> task.run();
+        parts.mailbox().add(event);
+    }
+
+    private static FeedResponse unavailable(String problem) {
+        return FeedResponse.failed(FeedResponse.Outcome.UNAVAILABLE, problem);
+    }
+
+    private FeedResponse cursors() {
+        return new FeedResponse(FeedResponse.Outcome.OK, "", List.of(), log.apply().finishedUpTo() + 1, 0, log.metadata().cursors());
+    }
+
+    private enum Stage {
+        BUSY,
+        AWAITS_SLOT,
+        RETRIES,
+        AWAITS_PEER
+    }
+
+    private final class FeedCall extends HeldCall<FeedResponse> {
+        private final FeedRequest request;
+        private final ArrayDeque<Integer> unasked = new ArrayDeque<>();
+        private final List<Integer> undecided = new ArrayList<>(); // the asked members that may have the page
+        private Stage stage = Stage.BUSY;
+        private long dueNanos;
+        private long id;
+
+        FeedCall(FeedRequest request, long deadlineNanos) {
+            super(parts.requestBudget(), deadlineNanos);
+            this.request = request;
+        }
+
+        @Override
+        public void deliverTo(CallEvents loop) {
+            parts.reads().hold(this);
+            MetadataUpdate update = request.update();
+            long slot = update == null ? request.slot() : update.slot();
+            long end = log.apply().finishedUpTo() + 1;
+            if (slot > end) {
+                succeed(FeedResponse.failed(FeedResponse.Outcome.AFTER_END, "slot " + slot + " is after the end of the log, which is slot " + end
+                        + ". The position belongs to another group, or the cluster was restored from an older backup"));
+            } else if (update != null) {
+                CompletableFuture<?> unused = parts.proposer().propose(update, deadlineNanos())
+                        .whenComplete((done, failure) -> succeed(failure == null ? cursors() : unavailable(String.valueOf(failure.getMessage()))));
+            } else if (slot == 0) {
+                succeed(cursors());
+            } else if (slot < end) {
+                read();
+            } else {
+                long nowNanos = parts.clock().nowNanos();
+                stage = Stage.AWAITS_SLOT;
+                dueNanos = nowNanos + Math.min(request.waitMillis() * 1_000_000L, Math.min(WAIT_NANOS_MAX, (deadlineNanos() - nowNanos) / 2));
+                log.apply().read(slot, this, () -> true);
+                onWaiting(nowNanos);
+            }
+        }
+
+        /** Runs on the apply thread when the awaited slot has been executed. */
+        @Override
+        public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
+            if (!isOver()) {
+                onLoop(this::read);
+            }
+            return true;
+        }
+
+        private void read() {
+            stage = Stage.BUSY;
+            log.read(request.slot(), request.index(), page -> {
+                switch (page.outcome()) {
+                    case TRUNCATED -> onLoop(this::askPeers);
+                    case UNAVAILABLE -> onLoop(() -> stage = Stage.RETRIES);
+                    default -> succeed(page);
+                }
+            });
+        }
+
+        private void askPeers() {
+            unasked.addAll(log.replica().register().members().nodes());
+            unasked.remove(log.replica().self());
+            askNext();
+        }
+
+        private void askNext() {
+            while (!unasked.isEmpty() && !isOver()) {
+                int peer = unasked.remove();
+                undecided.add(peer);
+                id = ++lastId;
+                if (parts.handshake().levels(peer).covers(FeatureLevels.METADATA) && parts.outbox().send(peer, new ControlMessage.ServiceRequest(id, request.encode(), true))) {
+                    fetching.put(id, this);
+                    stage = Stage.AWAITS_PEER;
+                    dueNanos = parts.clock().nowNanos() + PEER_TIMEOUT_NANOS;
+                    return;
+                }
+            }
+            succeed(undecided.isEmpty()
+                    ? FeedResponse.failed(FeedResponse.Outcome.TRUNCATED, "no member has the changes from slot " + request.slot()
+                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
+                    : unavailable("this member does not have the changes from slot " + request.slot() + ". Members " + undecided + " may have them, but are unreachable, lagging or below feature level 10"));
+        }
+
+        void onPeerPage(FeedResponse page) {
+            if (page.outcome() == FeedResponse.Outcome.OK) {
+                succeed(page);
+                return;
+            } else if (page.outcome() == FeedResponse.Outcome.TRUNCATED) {
+                undecided.remove(undecided.size() - 1);
+            }
+            askNext();
+        }
+
+        @Override
+        public void onWaiting(long nowNanos) {
+            boolean isDue = nowNanos - dueNanos >= 0;
+            if (stage == Stage.RETRIES) {
+                read();
+            } else if (stage == Stage.AWAITS_SLOT && isDue) {
+                succeed(FeedResponse.page(List.of(), request.slot(), request.index()));
+            } else if (stage == Stage.AWAITS_PEER && isDue) {
+                fetching.remove(id);
+                askNext();
+            }
+        }
+
+        @Override
+        public void expire() {
+            fetching.remove(id);
+            succeed(stage == Stage.AWAITS_SLOT ? FeedResponse.page(List.of(), request.slot(), request.index())
+                    : unavailable("the request to the change feed timed out" + (parts.proposer().problem().isEmpty() ? "" : ": " + parts.proposer().problem())));
+        }
+    }
+}
