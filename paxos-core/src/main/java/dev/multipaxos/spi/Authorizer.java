@@ -36,8 +36,8 @@ public interface Authorizer {
      * Checks whether a client may perform an action.
      *
      * @param client the name in the client's certificate. If the caller presented a member's certificate, the name is
-     *     {@code node/ID}; no client certificate can have such a name. The name is empty if the client presented no
-     *     certificate, or if the transport does not identify clients
+     *     {@code node/} followed by the node id, DNS name or SPIFFE id; no client's name has this prefix. The name is
+     *     empty if the client presented no certificate, or if the transport does not identify clients
      * @param action the requested action
      * @return whether the action is permitted
      */

@@ -213,4 +213,21 @@ class SqlDriverTest {
                     () -> cluster.connect(Route.REMOTE, "timeout=300ms").close());
         }
     }
+
+    @Test
+    void the_url_names_the_machine_certificates_of_the_members() throws Exception {
+        createCertificates();
+        openssl("req -x509 -CA ca.pem -CAkey ca.key -key node-1.key -subj /CN=db -out db.pem"
+                + " -addext basicConstraints=CA:FALSE -addext subjectAltName=URI:spiffe://example.org/db");
+        Tls tls = Tls.pem(directory.resolve("db.pem"), directory.resolve("node-1.key"), directory.resolve("ca.pem"))
+                .withMembers("spiffe://example.org/db", "multipaxos://test");
+        String settings = pem("client-app") + "&tlsMembers=";
+        try (JdbcCluster cluster = new JdbcCluster(directory, 1, () -> NettyTransport.tls(tls));
+                Connection connection = cluster.connect(Route.REMOTE, settings + "db-*.svc,spiffe://example.org/db")) {
+            assertThat(query(connection, "SELECT 1")).isEqualTo("1");
+            assertThatThrownBy(() ->
+                            cluster.connect(Route.REMOTE, settings + "db:7001").close())
+                    .hasMessageContaining("the setting tlsMembers");
+        }
+    }
 }

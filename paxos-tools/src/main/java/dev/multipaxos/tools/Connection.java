@@ -41,8 +41,9 @@ final class Connection {
     private static final String TRUST = "trust";
     private static final String KEY_STORE = "key-store";
     private static final String PASSWORD_FILE = "password-file";
+    private static final String MEMBER_NAMES = "member-names";
     private static final Set<String> NAMES =
-            Set.of(AT, TIMEOUT, GROUP, CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE);
+            Set.of(AT, TIMEOUT, GROUP, CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE, MEMBER_NAMES);
 
     @Option(
             names = "--" + AT,
@@ -102,6 +103,13 @@ final class Connection {
     private @Nullable String passwordFile;
 
     @Option(
+            names = "--" + MEMBER_NAMES,
+            paramLabel = "PATTERN",
+            scope = ScopeType.INHERIT,
+            description = "for TLS: comma-separated patterns for the members' DNS names or SPIFFE ids")
+    private @Nullable List<String> memberNames;
+
+    @Option(
             names = "--" + GROUP,
             paramLabel = "GROUP",
             scope = ScopeType.INHERIT,
@@ -117,6 +125,7 @@ final class Connection {
         put(options, TRUST, trust);
         put(options, KEY_STORE, keyStore);
         put(options, PASSWORD_FILE, passwordFile);
+        put(options, MEMBER_NAMES, memberNames == null ? null : String.join(",", memberNames));
         put(options, GROUP, group);
         return options;
     }
@@ -135,7 +144,7 @@ final class Connection {
         if (named != null) {
             settings.putAll(SettingsFile.read(named.path(), NAMES));
         }
-        // A key store or certificate on the command line replaces all TLS settings from the file.
+        // A key store or certificate on the command line replaces all TLS files that the settings file names.
         if (options.containsKey(KEY_STORE) || options.containsKey(CERTIFICATE)) {
             settings.keySet().removeAll(Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE));
         }
@@ -174,13 +183,26 @@ final class Connection {
     }
 
     private static @Nullable Tls tls(Map<String, Setting> settings) {
+        Tls files = tlsFiles(settings);
+        Setting names = settings.get(MEMBER_NAMES);
+        if (files == null || names == null) {
+            return files;
+        }
+        try {
+            return files.withMembers(names.value().strip().split("\\s*,\\s*", -1));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(CommandFailed.USAGE, names.place() + ": " + e.getMessage());
+        }
+    }
+
+    private static @Nullable Tls tlsFiles(Map<String, Setting> settings) {
         Setting store = settings.get(KEY_STORE);
         if (store != null) {
             String password = password(needed(settings, PASSWORD_FILE, store));
             return Tls.keyStore(store.existingFile(), password);
         }
         List<Setting> given = new ArrayList<>();
-        for (String name : List.of(CERTIFICATE, KEY, TRUST, PASSWORD_FILE)) {
+        for (String name : List.of(CERTIFICATE, KEY, TRUST, PASSWORD_FILE, MEMBER_NAMES)) {
             Setting setting = settings.get(name);
             if (setting != null) {
                 given.add(setting);

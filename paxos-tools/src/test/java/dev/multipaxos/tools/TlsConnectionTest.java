@@ -4,6 +4,7 @@ import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
@@ -71,6 +72,33 @@ class TlsConnectionTest {
             CommandOutput without = paxos("members", "--at", at, "--timeout", "300ms");
             assertThat(without.code()).isEqualTo(3);
             assertThat(without.err()).contains(at + ": ");
+        }
+    }
+
+    @Test
+    void a_command_verifies_members_by_their_machine_names() throws IOException, InterruptedException {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
+        CertificateAuthority authority = new CertificateAuthority(files);
+        Tls tls =
+                authority.issue("node", "*.meta.svc").withMembers("*.meta.svc").withClients("operator.svc");
+        authority.issue("operator", "operator.svc");
+        try (Cluster cluster = new Cluster(2).overTcp().onFiles(files)) {
+            cluster.customizer = (id, builder) -> builder.transport(NettyTransport.tls(tls));
+            cluster.startAll();
+            String settings = Files.writeString(
+                            files.resolve("settings"),
+                            "at = " + cluster.address(1) + "\ntimeout = 60\ncertificate = operator.pem\n"
+                                    + "key = operator.key\ntrust = ca.pem\nmember-names = old.svc, *.meta.svc\n")
+                    .toString();
+            CommandOutput result = paxos("members", "--config", settings);
+            assertThat(result.code()).as(result.err()).isZero();
+
+            CommandOutput malformed = paxos("members", "--config", settings, "--member-names", "meta:7001");
+            assertThat(malformed.code()).isEqualTo(2);
+            assertThat(malformed.err()).contains("--member-names", "is not a name pattern");
+            assertThat(paxos("members", "--at", cluster.address(1), "--member-names", "meta")
+                            .err())
+                    .contains("TLS needs --certificate");
         }
     }
 }

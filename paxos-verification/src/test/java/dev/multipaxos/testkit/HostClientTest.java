@@ -15,6 +15,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.operator.Operator;
@@ -390,6 +391,24 @@ class HostClientTest {
                             .read(Consistency.LINEARIZABLE, 0L)
                             .join())
                     .isEqualTo(3);
+        }
+    }
+
+    @Test
+    void a_host_and_its_client_use_spiffe_ids() throws IOException, InterruptedException {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
+        CertificateAuthority authority = new CertificateAuthority(directory);
+        String member = "spiffe://example.org/sa/meta";
+        String writer = "spiffe://example.org/sa/writer";
+        Transport guarded = NettyTransport.tls(
+                        authority.issue("host", member).withMembers(member).withClients("spiffe://example.org/sa/*"))
+                .withAuthorizer((identity, action) -> identity.equals(writer));
+        try (PaxosHost host = alone().types(COUNTER).transport(guarded).start();
+                HostClient client = through(1)
+                        .tls(authority.issue("writer", writer).withMembers(member))
+                        .start()) {
+            host.create(COUNTER, "alice").join();
+            assertThat(counter(client, "alice").propose(3L).join()).isEqualTo(3);
         }
     }
 

@@ -54,6 +54,13 @@ final class ServeCommand implements Callable<Integer> {
     @Mixin
     private TlsOptions tlsOptions;
 
+    @Option(
+            names = "--client-names",
+            paramLabel = "PATTERN",
+            split = ",",
+            description = "For TLS: patterns for the clients' DNS names or SPIFFE ids.")
+    private String[] clientNames = {};
+
     @Spec
     private CommandSpec spec;
 
@@ -67,7 +74,7 @@ final class ServeCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "specify with --node which of the members this is");
         }
         int id = node != null ? node : membership.members().get(0).id();
-        Tls tls = tlsOptions.tls();
+        Tls tls = tlsOptions.tls(clientNames);
         PrintWriter out = spec.commandLine().getOut();
         BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
         NodeListener listener = new NodeListener() {

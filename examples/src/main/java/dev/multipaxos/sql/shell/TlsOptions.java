@@ -33,18 +33,43 @@ final class TlsOptions {
             description = "A file whose first line is the password of the key store.")
     private @Nullable Path passwordFile;
 
+    @Option(
+            names = "--member-names",
+            paramLabel = "PATTERN",
+            split = ",",
+            description = "For TLS: patterns for the members' DNS names or SPIFFE ids.")
+    private String[] memberNames = {};
+
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command;
 
-    /** {@return the TLS settings; null for plain TCP} */
+    /**
+     * {@return the TLS settings; null for plain TCP}
+     *
+     * @param clientNames the patterns for the clients that a server accepts
+     */
     @Nullable
-    Tls tls() throws IOException {
+    Tls tls(String... clientNames) throws IOException {
         long given = Stream.of(certificate, key, trust, keyStore, passwordFile)
                 .filter(Objects::nonNull)
                 .count();
-        if (given == 0) {
+        if (given == 0 && memberNames.length == 0 && clientNames.length == 0) {
             return null;
-        } else if (given == 3 && certificate != null && key != null && trust != null) {
+        }
+        Tls files = files(given);
+        try {
+            return files.withMembers(stripped(memberNames)).withClients(stripped(clientNames));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private static String[] stripped(String[] patterns) {
+        return Stream.of(patterns).map(String::strip).toArray(String[]::new);
+    }
+
+    private Tls files(long given) throws IOException {
+        if (given == 3 && certificate != null && key != null && trust != null) {
             return Tls.pem(certificate, key, trust);
         } else if (given == 2 && keyStore != null && passwordFile != null) {
             String lines = Files.readString(passwordFile).replace("\uFEFF", "");

@@ -199,6 +199,24 @@ class SqlCommandTest {
         }
     }
 
+    @Test
+    void the_server_and_the_shell_accept_machine_certificates() throws Exception {
+        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
+        openssl(newKey + " -subj /CN=authority -keyout ca.key -out ca.pem");
+        for (String name : List.of("db-0", "app")) {
+            openssl(newKey + " -CA ca.pem -CAkey ca.key -subj /CN=" + name + " -addext basicConstraints=CA:FALSE"
+                    + " -addext subjectAltName=DNS:" + name + ".svc -keyout " + name + ".key -out " + name + ".pem");
+        }
+        List<String> options = new ArrayList<>(tlsOptions("db-0"));
+        options.addAll(List.of("--member-names=db-*.svc", "--client-names=web.svc, app.svc"));
+        try (Server secure = Server.start("machines", options.toArray(String[]::new))) {
+            List<String> arguments = new ArrayList<>(tlsOptions("app"));
+            arguments.addAll(List.of("--csv", "--member-names", "db-*.svc", secure.address(), "SELECT 1 AS n"));
+            assertThat(succeed(arguments.toArray(String[]::new))).isEqualTo("n\n1\n");
+        }
+    }
+
     private static List<String> tlsOptions(String name) {
         return List.of(
                 "--certificate=" + directory.resolve(name + ".pem"),

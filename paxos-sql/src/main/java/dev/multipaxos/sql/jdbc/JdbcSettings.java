@@ -51,6 +51,7 @@ public final class JdbcSettings {
             "tlsAuthorities",
             "tlsKeyStore",
             "tlsKeyStorePassword",
+            "tlsMembers",
             "tlsPlainToo");
     private static final List<String> IGNORED = List.of("user", "password");
     private static final Pattern SERVER = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+]):[0-9]{1,5}");
@@ -216,7 +217,16 @@ public final class JdbcSettings {
         Tls files = hasKeyStore
                 ? Tls.keyStore(path("tlsKeyStore"), required("tlsKeyStorePassword"))
                 : Tls.pem(path("tlsCertificate"), path("tlsKey"), path("tlsAuthorities"));
-        return files.withPlainToo(flag("tlsPlainToo", false));
+        return withMembers(files).withPlainToo(flag("tlsPlainToo", false));
+    }
+
+    private Tls withMembers(Tls files) throws SQLException {
+        String patterns = values.get("tlsMembers");
+        try {
+            return patterns == null ? files : files.withMembers(patterns.strip().split("\\s*,\\s*", -1));
+        } catch (IllegalArgumentException e) {
+            throw malformed("tlsMembers", "comma-separated DNS names or SPIFFE ids, such as meta-*.meta.prod.svc");
+        }
     }
 
     private Path path(String name) throws SQLException {

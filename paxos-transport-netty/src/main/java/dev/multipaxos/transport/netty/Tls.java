@@ -1,11 +1,13 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.transport.netty.tls.AcceptedNames;
 import dev.multipaxos.transport.netty.tls.KeyStoreFile;
 import dev.multipaxos.transport.netty.tls.PemFiles;
 import dev.multipaxos.transport.netty.tls.TlsFiles;
 import dev.multipaxos.transport.netty.tls.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -17,6 +19,7 @@ import java.util.Objects;
  * A certificate identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID}
  * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A
  * process admits a peer only if the process's own certificate and the peer's certificate contain the same cluster name.
+ * Alternatively, a certificate can name a machine by a DNS name or a SPIFFE id: see {@link #withMembers}.
  *
  * The certificate and key files are read at startup, and again within 10 seconds of a change. If the changed files
  * cannot be used, the previous certificate stays in use, and the cause is logged and shown in the node's health.
@@ -27,6 +30,7 @@ public final class Tls {
     private static final int CHECK_SECONDS = 10;
 
     private final TlsFiles files;
+    private AcceptedNames accepted = AcceptedNames.NONE;
     private boolean plainToo = false;
     private Duration checkEvery = Duration.ofSeconds(CHECK_SECONDS);
 
@@ -36,6 +40,7 @@ public final class Tls {
 
     private Tls copied() {
         Tls copy = new Tls(files);
+        copy.accepted = accepted;
         copy.plainToo = plainToo;
         copy.checkEvery = checkEvery;
         return copy;
@@ -84,6 +89,42 @@ public final class Tls {
         return changed;
     }
 
+    /**
+     * Sets the names of the members' machine certificates. A machine certificate has a DNS name or a SPIFFE id among
+     * its subject alternative names, and no {@code multipaxos://} URI. Members and clients both need this setting. By
+     * default, no machine certificate is accepted.
+     *
+     * <p>A certificate with a matching name can act as <em>any</em> member, at any address, even if it also matches a
+     * client pattern. When it connects as a client, its name is {@code node/} followed by the matching name.
+     *
+     * @param namePatterns patterns such as {@code meta-*.meta.prod.svc} or {@code spiffe://example.org/sa/meta}, which
+     *     replace any earlier ones. A {@code *} matches one or more characters within one label or path segment. One
+     *     entry may be {@code multipaxos://CLUSTER}: a process with a machine certificate then also accepts the
+     *     {@code multipaxos://} certificates of that cluster's nodes and clients
+     * @return the changed copy
+     * @throws IllegalArgumentException if a pattern is malformed, or includes all names of a client pattern
+     */
+    public Tls withMembers(String... namePatterns) {
+        Tls changed = copied();
+        changed.accepted = accepted.withMembers(List.of(namePatterns));
+        return changed;
+    }
+
+    /**
+     * Sets the names of the machine certificates that may connect as clients. Only members need this setting. The
+     * authorizer receives the name that matches the earliest pattern, with DNS names in lower case.
+     *
+     * @param namePatterns patterns for DNS names or SPIFFE ids, as in {@link #withMembers}, which replace any earlier
+     *     ones
+     * @return the changed copy
+     * @throws IllegalArgumentException if a pattern is malformed, or a member pattern includes all of its names
+     */
+    public Tls withClients(String... namePatterns) {
+        Tls changed = copied();
+        changed.accepted = accepted.withClients(List.of(namePatterns));
+        return changed;
+    }
+
     /** Lets tests change the interval at which the files are polled. */
     Tls withCheckEvery(Duration interval) {
         Tls changed = copied();
@@ -92,6 +133,6 @@ public final class Tls {
     }
 
     TlsSettings settings() {
-        return new TlsSettings(files, plainToo, checkEvery);
+        return new TlsSettings(files, accepted, plainToo, checkEvery);
     }
 }

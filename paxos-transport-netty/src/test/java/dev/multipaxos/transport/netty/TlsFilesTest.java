@@ -52,7 +52,7 @@ class TlsFilesTest {
         for (Path file : tls.settings().files().paths()) {
             contents.add(Files.readAllBytes(file));
         }
-        return LoadedTlsContext.of(tls.settings().files(), contents);
+        return LoadedTlsContext.of(tls.settings(), contents);
     }
 
     private void fails(Tls tls, String... texts) {

@@ -60,7 +60,7 @@ public final class Certificates implements AutoCloseable {
         this.settings = settings;
         this.threads = new TlsThreads(threadNames);
         this.contents = contents();
-        this.loadedTlsContext = LoadedTlsContext.of(settings.files(), contents);
+        this.loadedTlsContext = LoadedTlsContext.of(settings, contents);
         this.status = new CertificateStatus(validity(loadedTlsContext, settings.files()), "");
     }
 
@@ -184,7 +184,13 @@ public final class Certificates implements AutoCloseable {
         if (Arrays.deepEquals(now.toArray(), contents.toArray())) {
             return;
         }
-        LoadedTlsContext renewed = LoadedTlsContext.of(settings.files(), now);
+        LoadedTlsContext renewed = LoadedTlsContext.of(settings, now);
+        if (renewed.names().cluster().isEmpty()
+                != loadedTlsContext.names().cluster().isEmpty()) {
+            throw new IOException(
+                    settings.files().certificateFile() + ": to switch between a multipaxos:// certificate"
+                            + " and a machine certificate, add multipaxos://CLUSTER to Tls.withMembers and restart");
+        }
         if (!renewed.names().cluster().equals(loadedTlsContext.names().cluster())) {
             throw new IOException(settings.files().certificateFile() + ": the certificate is for cluster "
                     + renewed.names().cluster() + ", but this process belongs to "
@@ -249,7 +255,7 @@ public final class Certificates implements AutoCloseable {
     /** {@return the identities in the certificate that the peer presented} */
     public CertificateNames names(SSLSession session) throws SSLPeerUnverifiedException {
         X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
-        return CertificateNames.of(shown, loadedTlsContext.names().cluster());
+        return CertificateNames.of(shown, loadedTlsContext.names().cluster(), settings.accepted());
     }
 
     /** {@return the threads that do the work of handshakes} */

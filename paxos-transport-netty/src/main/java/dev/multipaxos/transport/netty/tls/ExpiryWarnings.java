@@ -43,6 +43,7 @@ final class ExpiryWarnings {
         Stream.concat(path.stream(), authorities)
                 .distinct()
                 .filter(certificate -> end(certificate).isBefore(now.plus(AHEAD)))
+                .filter(certificate -> isInLastFifth(certificate, now))
                 .forEach(certificate -> {
                     silentUntil = now.plus(PAUSE);
                     log.warn(
@@ -52,6 +53,12 @@ final class ExpiryWarnings {
                             end(certificate),
                             files);
                 });
+    }
+
+    /** Short-lived certificates are always close to expiry, so only an overdue renewal deserves a warning. */
+    private static boolean isInLastFifth(X509Certificate certificate, Instant now) {
+        Duration validity = Duration.between(certificate.getNotBefore().toInstant(), end(certificate));
+        return now.isAfter(end(certificate).minus(validity.dividedBy(5)));
     }
 
     private static Instant end(X509Certificate certificate) {

@@ -42,9 +42,11 @@ public record LoadedTlsContext(
      *
      * @throws IOException if a file is invalid; the message gives the remedy
      */
-    public static LoadedTlsContext of(TlsFiles files, List<byte[]> contents) throws IOException {
+    public static LoadedTlsContext of(TlsSettings settings, List<byte[]> contents) throws IOException {
+        TlsFiles files = settings.files();
         Credentials credentials = files.read(contents);
-        CertificateNames names = CertificateNames.own(credentials.certificate(), files.certificateFile());
+        CertificateNames names =
+                CertificateNames.own(credentials.certificate(), files.certificateFile(), settings.accepted());
         X509Certificate[] chain = credentials.chain().toArray(X509Certificate[]::new);
         try {
             DiagnosticTrustManager diagnosticTrustManager = new DiagnosticTrustManager(credentials.authorities());
@@ -72,7 +74,7 @@ public record LoadedTlsContext(
      * client itself does not trust, so only its dates are checked.
      */
     public @Nullable String flaw() {
-        if (!names.nodes().isEmpty()) {
+        if (names.isMember()) {
             return diagnosticTrustManager.rejectionReason(credentials.chain());
         }
         try {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A certificate authority for tests. Java has no API that issues certificates, so this class encodes them according to
- * RFC 5280, section 4.1.
+ * RFC 5280, section 4.1. A subject alternative name is a URI, unless it has the prefix {@code DNS:}.
  */
 public final class Authority {
 
@@ -122,7 +122,9 @@ public final class Authority {
             String subject, KeyPair keys, Instant from, Instant until, boolean signs, String... uris) {
         byte[] basics = extension(0x13, Der.of(0x30, signs ? Der.of(0x01, new byte[] {-1}) : new byte[0]));
         byte[][] names = Arrays.stream(uris)
-                .map(uri -> Der.of(0x86, uri.getBytes(StandardCharsets.US_ASCII)))
+                .map(uri -> Der.of(
+                        uri.startsWith("DNS:") ? 0x82 : 0x86,
+                        uri.replaceFirst("^DNS:", "").getBytes(StandardCharsets.US_ASCII)))
                 .toArray(byte[][]::new);
         byte[] alternatives = names.length == 0 ? new byte[0] : extension(0x11, Der.of(0x30, names));
         byte[] content = Der.of(

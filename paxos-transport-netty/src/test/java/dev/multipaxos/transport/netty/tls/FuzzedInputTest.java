@@ -112,9 +112,10 @@ public final class FuzzedInputTest {
         } catch (CertificateException e) {
             return; // The JDK's parser is not under test.
         }
-        CertificateNames.of(certificate, "shop");
+        CertificateNames.of(certificate, "shop", AcceptedNames.NONE);
         try {
-            assertThat(CertificateNames.own(certificate, Path.of("cert.pem")).cluster())
+            assertThat(CertificateNames.own(certificate, Path.of("cert.pem"), AcceptedNames.NONE)
+                            .cluster())
                     .isNotEmpty();
         } catch (IOException e) {
             assertThat(e).message().contains("names");
