@@ -429,18 +429,30 @@ public final class Handshake {
                     + ". One of the two runs on a data directory of the other cluster: stop that node, and keep"
                     + " its directory";
         } else if (member.from() == identity.node()) {
+            int intended = expectedPeer != 0 ? expectedPeer : member.to();
+            if (member.storageId() == identity.storageId() && intended != 0 && intended != identity.node()) {
+                return "node " + identity.node() + " reached itself at the address of node " + intended
+                        + addressAdvice(identity.node(), intended);
+            }
             return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", but this node has the same id, with storage "
                     + hex(identity.storageId()) + "; start one of them with its own id and storage";
         } else if (!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)) {
             return "node " + member.from() + " is not a member of this cluster; its members are " + members.members();
         } else if (expectedPeer != 0 && member.from() != expectedPeer) {
-            return "expected node " + expectedPeer + " at this address, but node " + member.from() + " responded";
+            return "expected node " + expectedPeer + " at this address, but node " + member.from() + " responded"
+                    + addressAdvice(member.from(), expectedPeer);
         } else if (member.to() != 0 && member.to() != identity.node()) {
             return "its handshake is addressed to node " + member.to() + ", but this is node " + identity.node()
-                    + "; the addresses of the two are mixed up";
+                    + addressAdvice(identity.node(), member.to());
         }
         return null;
+    }
+
+    /** A node cannot tell a wrong address from a replacement that has not been proposed yet. */
+    private static String addressAdvice(int found, int intended) {
+        return ". This is expected while node " + found + " replaces node " + intended
+                + " at the same address; otherwise check the members' addresses";
     }
 
     private static String versionProblem(int version) {

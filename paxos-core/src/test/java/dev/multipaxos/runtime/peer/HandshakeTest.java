@@ -239,6 +239,19 @@ class HandshakeTest {
     }
 
     @Test
+    void a_replacement_that_dials_itself_is_not_called_a_duplicate() {
+        assertRefused(
+                judge(0, identity(1, FOUNDING, 0xa1).hello(3, 0, 0, 0)),
+                "node 1 reached itself at the address of node 3",
+                "expected while node 1 replaces node 3");
+    }
+
+    @Test
+    void a_handshake_for_the_previous_member_at_this_address_mentions_replacement() {
+        assertRefused(judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)), "expected while node 1 replaces node 3");
+    }
+
+    @Test
     void a_non_member_is_admitted_only_if_it_supports_membership_changes() {
         NodeIdentity stranger = identity(9, FOUNDING, 0xb2);
         assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));

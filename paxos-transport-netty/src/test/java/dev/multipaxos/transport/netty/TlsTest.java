@@ -233,6 +233,14 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    void the_certificate_of_another_node_at_an_address_is_reported_as_a_possible_replacement() throws IOException {
+        try (FakeNode four = started(4, node(4))) {
+            four.transport.connect(3, four.address());
+            awaitLogged(four, "expected while another node replaces node 3");
+        }
+    }
+
+    @Test
     void a_client_certificate_cannot_be_used_by_a_node() throws IOException {
         String why = "a certificate for multipaxos://orders/client/billing does not identify node 1";
         try (FakeNode one = started(1, files(authority.sign("multipaxos://orders/client/billing")));

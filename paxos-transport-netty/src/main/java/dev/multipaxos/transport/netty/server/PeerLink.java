@@ -304,6 +304,9 @@ public final class PeerLink {
         private boolean authenticate(ChannelHandlerContext context, int expectedNode) {
             CertificateNames names = names();
             String problem = names == null ? null : names.problem(expectedNode);
+            if (problem != null && names != null && !names.nodes().isEmpty()) {
+                problem += ". This is expected while another node replaces node " + expectedNode + " at its address";
+            }
             if (problem != null) {
                 refusal(to, problem);
                 refuse(context, problem);

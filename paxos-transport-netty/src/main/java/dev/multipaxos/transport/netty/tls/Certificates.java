@@ -187,9 +187,8 @@ public final class Certificates implements AutoCloseable {
         LoadedTlsContext renewed = LoadedTlsContext.of(settings, now);
         if (renewed.names().cluster().isEmpty()
                 != loadedTlsContext.names().cluster().isEmpty()) {
-            throw new IOException(
-                    settings.files().certificateFile() + ": to switch between a multipaxos:// certificate"
-                            + " and a machine certificate, add multipaxos://CLUSTER to Tls.withMembers and restart");
+            throw new IOException(settings.files().certificateFile() + ": to switch between a multipaxos:// certificate"
+                    + " and a machine certificate, add multipaxos://CLUSTER to Tls.withMembers and restart");
         }
         if (!renewed.names().cluster().equals(loadedTlsContext.names().cluster())) {
             throw new IOException(settings.files().certificateFile() + ": the certificate is for cluster "
