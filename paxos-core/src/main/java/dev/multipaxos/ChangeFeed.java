@@ -1,18 +1,19 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
-import java.util.List;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.Names;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Delivers the commands that a group has executed, in order and without the duplicates that retries leave in the log.
  * The consumer pulls pages, so a slow consumer never delays commands. See {@code docs/guide/change-feed.md}.
@@ -38,7 +39,8 @@ public final class ChangeFeed<C> {
         /** Checks the ranges. */
         public Position {
             if (slot < 1 || index < 0) {
-                throw new IllegalArgumentException("slots start at 1 and indexes at 0, but the position is " + slot + "/" + index);
+                throw new IllegalArgumentException(
+                        "slots start at 1 and indexes at 0, but the position is " + slot + "/" + index);
             }
         }
 
@@ -176,7 +178,9 @@ public final class ChangeFeed<C> {
         }
         int millis = (int) (wait.compareTo(WAIT_MAX) > 0 ? WAIT_MAX : wait).toMillis();
         return send(new FeedRequest(null, from.slot(), from.index(), millis))
-                .thenApply(page -> new Page<>(page.commands().stream().map(this::decode).toList(), new Position(page.nextSlot(), page.nextIndex())));
+                .thenApply(page -> new Page<>(
+                        page.commands().stream().map(this::decode).toList(),
+                        new Position(page.nextSlot(), page.nextIndex())));
     }
 
     private Change<C> decode(FeedResponse.Executed command) {
@@ -184,7 +188,8 @@ public final class ChangeFeed<C> {
         try {
             return new Change<>(position, codec.decode(command.payload()));
         } catch (RuntimeException e) {
-            throw new IllegalStateException("the consumer's codec cannot decode the command at " + position + ": " + e, e);
+            throw new IllegalStateException(
+                    "the consumer's codec cannot decode the command at " + position + ": " + e, e);
         }
     }
 
@@ -199,7 +204,14 @@ public final class ChangeFeed<C> {
     }
 
     private static List<Cursor> cursors(FeedResponse response) {
-        return response.cursors().stream().map(stored -> new Cursor(stored.name(), stored.id(), new Position(stored.slot(), stored.index()), stored.retainedBytesMax(), !stored.retains())).toList();
+        return response.cursors().stream()
+                .map(stored -> new Cursor(
+                        stored.name(),
+                        stored.id(),
+                        new Position(stored.slot(), stored.index()),
+                        stored.retainedBytesMax(),
+                        !stored.retains()))
+                .toList();
     }
 
     /**
@@ -212,9 +224,14 @@ public final class ChangeFeed<C> {
     public CompletableFuture<Cursor> openCursor(String name) {
         long id = ThreadLocalRandom.current().nextLong();
         return update(new MetadataUpdate(MetadataUpdate.Kind.OPEN_CURSOR, checked(name), id, 0, 0, retainedBytes))
-                .thenApply(response -> cursors(response).stream().filter(cursor -> cursor.name().equals(name)).findAny()
-                        .orElseThrow(() -> new ChangeFeedException(ChangeFeedException.Reason.TOO_MANY_CURSORS,
-                                "cursor " + PeerText.quoted(name) + " was not created, because the group has the maximum of " + GroupMetadata.CURSORS_MAX + " cursors: delete one")));
+                .thenApply(response -> cursors(response).stream()
+                        .filter(cursor -> cursor.name().equals(name))
+                        .findAny()
+                        .orElseThrow(() -> new ChangeFeedException(
+                                ChangeFeedException.Reason.TOO_MANY_CURSORS,
+                                "cursor " + PeerText.quoted(name)
+                                        + " was not created, because the group has the maximum of "
+                                        + GroupMetadata.CURSORS_MAX + " cursors: delete one")));
     }
 
     /**
@@ -225,9 +242,15 @@ public final class ChangeFeed<C> {
      * @return the updated cursor
      */
     public CompletableFuture<Cursor> commit(Cursor cursor, Position next) {
-        return update(new MetadataUpdate(MetadataUpdate.Kind.COMMIT_CURSOR, cursor.name(), cursor.id(), next.slot(), next.index(), 0))
-                .thenApply(response -> cursors(response).stream().filter(stored -> stored.id() == cursor.id()).findAny()
-                        .orElseThrow(() -> new ChangeFeedException(ChangeFeedException.Reason.CURSOR_DELETED, "cursor " + PeerText.quoted(cursor.name()) + " was deleted, or belongs to another group")));
+        return update(new MetadataUpdate(
+                        MetadataUpdate.Kind.COMMIT_CURSOR, cursor.name(), cursor.id(), next.slot(), next.index(), 0))
+                .thenApply(response -> cursors(response).stream()
+                        .filter(stored -> stored.id() == cursor.id())
+                        .findAny()
+                        .orElseThrow(() -> new ChangeFeedException(
+                                ChangeFeedException.Reason.CURSOR_DELETED,
+                                "cursor " + PeerText.quoted(cursor.name())
+                                        + " was deleted, or belongs to another group")));
     }
 
     /**
@@ -238,9 +261,14 @@ public final class ChangeFeed<C> {
      */
     public CompletableFuture<Boolean> deleteCursor(String name) {
         checked(name);
-        return cursors().thenCompose(all -> all.stream().filter(cursor -> cursor.name().equals(name)).findAny()
-                .map(cursor -> update(new MetadataUpdate(MetadataUpdate.Kind.DELETE_CURSOR, name, cursor.id(), 0, 0, 0)).thenApply(response -> true))
-                .orElseGet(() -> CompletableFuture.completedFuture(false)));
+        return cursors()
+                .thenCompose(all -> all.stream()
+                        .filter(cursor -> cursor.name().equals(name))
+                        .findAny()
+                        .map(cursor -> update(new MetadataUpdate(
+                                        MetadataUpdate.Kind.DELETE_CURSOR, name, cursor.id(), 0, 0, 0))
+                                .thenApply(response -> true))
+                        .orElseGet(() -> CompletableFuture.completedFuture(false)));
     }
 
     private static String checked(String name) {
@@ -252,11 +280,18 @@ public final class ChangeFeed<C> {
     }
 
     private CompletableFuture<FeedResponse> send(FeedRequest request) {
-        return carrier.send(request.encode(), deadline.plusMillis(request.waitMillis())).thenApply(FeedResponse::decode).thenApply(response -> switch (response.outcome()) {
-            case OK -> response;
-            case TRUNCATED -> throw new ChangeFeedException(ChangeFeedException.Reason.TRUNCATED, response.problem());
-            case AFTER_END -> throw new ChangeFeedException(ChangeFeedException.Reason.AFTER_END, response.problem());
-            case UNAVAILABLE -> throw request.update() == null ? new PaxosException.Unavailable(response.problem()) : new PaxosException.OutcomeUnknown(response.problem());
-        });
+        return carrier.send(request.encode(), deadline.plusMillis(request.waitMillis()))
+                .thenApply(FeedResponse::decode)
+                .thenApply(response -> switch (response.outcome()) {
+                    case OK -> response;
+                    case TRUNCATED ->
+                        throw new ChangeFeedException(ChangeFeedException.Reason.TRUNCATED, response.problem());
+                    case AFTER_END ->
+                        throw new ChangeFeedException(ChangeFeedException.Reason.AFTER_END, response.problem());
+                    case UNAVAILABLE ->
+                        throw request.update() == null
+                                ? new PaxosException.Unavailable(response.problem())
+                                : new PaxosException.OutcomeUnknown(response.problem());
+                });
     }
 }

@@ -91,8 +91,12 @@ final class Diagnosis {
     private void checkPeers() {
         List<Integer> awaited = status.membership().awaitedFounders();
         if (!status.membership().joining().isEmpty()) {
-            add(Reason.JOINING, "the " + noun + " is waiting for its cluster: " + status.membership().joining(),
-                    "It keeps trying. Do not delete the directories of other " + noun + "s; docs/guide/bootstrap.md explains each cause");
+            add(
+                    Reason.JOINING,
+                    "the " + noun + " is waiting for its cluster: "
+                            + status.membership().joining(),
+                    "It keeps trying. Do not delete the directories of other " + noun
+                            + "s; docs/guide/bootstrap.md explains each cause");
         } else if (!awaited.isEmpty()) {
             add(
                     Reason.AWAITS_FOUNDERS,

@@ -1,17 +1,16 @@
 package dev.multipaxos;
 
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.wire.PeerText;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import dev.multipaxos.sql.session.Cursor;
-import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.multipaxos.wire.PeerText;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.event.Level;
 
 /**
@@ -60,7 +59,9 @@ final class FeedSubscription<C> implements Watch {
                 try {
                     step();
                 } catch (CompletionException e) {
-                    if (!(e.getCause() instanceof PaxosException.Unavailable || e.getCause() instanceof PaxosException.OutcomeUnknown || e.getCause() instanceof PaxosException.Overloaded)) {
+                    if (!(e.getCause() instanceof PaxosException.Unavailable
+                            || e.getCause() instanceof PaxosException.OutcomeUnknown
+                            || e.getCause() instanceof PaxosException.Overloaded)) {
                         throw e;
                     }
                     pause("a request failed: " + e.getMessage(), null);
@@ -71,8 +72,11 @@ final class FeedSubscription<C> implements Watch {
             }
             ended.complete(null);
         } catch (Throwable thrown) {
-            Throwable cause = thrown instanceof CompletionException ? Objects.requireNonNullElse(thrown.getCause(), thrown) : thrown;
-            LOG.atLevel(cause instanceof PaxosException.NodeStopped ? Level.INFO : Level.ERROR).log("the subscription of cursor {} has ended: {}", PeerText.quoted(name), cause.toString());
+            Throwable cause = thrown instanceof CompletionException
+                    ? Objects.requireNonNullElse(thrown.getCause(), thrown)
+                    : thrown;
+            LOG.atLevel(cause instanceof PaxosException.NodeStopped ? Level.INFO : Level.ERROR)
+                    .log("the subscription of cursor {} has ended: {}", PeerText.quoted(name), cause.toString());
             ended.completeExceptionally(cause);
         }
     }
@@ -82,7 +86,8 @@ final class FeedSubscription<C> implements Watch {
             cursor = feed.openCursor(name).join();
             position = cursor.position();
         }
-        boolean hasAdvanced = hasUncommitted || position.slot() - cursor.position().slot() > EMPTY_SLOTS_MAX;
+        boolean hasAdvanced =
+                hasUncommitted || position.slot() - cursor.position().slot() > EMPTY_SLOTS_MAX;
         if (hasAdvanced && System.nanoTime() - committedNanos >= COMMIT_NANOS) {
             commit();
         }
@@ -110,7 +115,9 @@ final class FeedSubscription<C> implements Watch {
 
     private void pause(String why, @Nullable Exception cause) throws InterruptedException {
         long millis = Backoff.delay(RETRY_MILLIS_MIN, RETRY_MILLIS_MAX, failures++);
-        LOG.warn("the subscription of cursor " + PeerText.quoted(name) + " retries in " + millis + " ms, because " + why, cause);
+        LOG.warn(
+                "the subscription of cursor " + PeerText.quoted(name) + " retries in " + millis + " ms, because " + why,
+                cause);
         Thread.interrupted(); // The handler may have left the flag set.
         boolean unused = closed.await(millis, TimeUnit.MILLISECONDS);
     }

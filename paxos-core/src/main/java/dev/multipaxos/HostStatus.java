@@ -254,7 +254,29 @@ public record HostStatus(
 
     /** {@return the status of a host that has not found its cluster} */
     static HostStatus waiting(NodeStatus node) {
-        return new HostStatus(0, List.of(), List.of(), 0, 0, 0, 0, 0, 0, 0, 0, Duration.ZERO, List.of(), 0, node.storage().disk(), node.role() != NodeStatus.Role.STOPPED,
-                node.failure(), node.security(), node, Backlog.NONE, List.of(), List.of(), List.of());
+        return new HostStatus(
+                0,
+                List.of(),
+                List.of(),
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                Duration.ZERO,
+                List.of(),
+                0,
+                node.storage().disk(),
+                node.role() != NodeStatus.Role.STOPPED,
+                node.failure(),
+                node.security(),
+                node,
+                Backlog.NONE,
+                List.of(),
+                List.of(),
+                List.of());
     }
 }

@@ -1,14 +1,14 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.Names;
-import java.util.stream.Stream;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.Names;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ record MemberIdentityConfig(
 
     private static final int CLUSTER_NAME_BYTES_MAX = 128;
 
- Membership initialMembers() {
+    Membership initialMembers() {
         return membership == null ? Membership.of(List.of()) : membership;
     }
 
@@ -84,13 +84,20 @@ record MemberIdentityConfig(
         } catch (IllegalArgumentException e) {
             throw new PaxosException.InvalidConfiguration(List.of("cluster: " + e.getMessage()));
         }
-        return new JoinConfig(ownAddress.strip(), Bytes.EMPTY, List.of(), addresses.stream().map(String::strip).toList(), "", name.strip());
+        return new JoinConfig(
+                ownAddress.strip(),
+                Bytes.EMPTY,
+                List.of(),
+                addresses.stream().map(String::strip).toList(),
+                "",
+                name.strip());
     }
 
     /** {@return the settings with the zone of {@code zone(…)}, which may be empty} */
     static @Nullable JoinConfig inZone(@Nullable JoinConfig config, String zone) {
         if (config == null && !zone.isEmpty()) {
-            throw new PaxosException.InvalidConfiguration(List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
+            throw new PaxosException.InvalidConfiguration(
+                    List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
         }
         return config == null || zone.isEmpty() ? config : config.inZone(zone);
     }
@@ -99,15 +106,23 @@ record MemberIdentityConfig(
         List<String> problems = new ArrayList<>();
         problems.add(Member.zoneProblem(wanted.zone()));
         if (wanted.seeds().isEmpty() || wanted.seeds().size() > Membership.MEMBERS_MAX) {
-            problems.add("list 1 to " + Membership.MEMBERS_MAX + " addresses, not " + wanted.seeds().size());
-        } else if (wanted.seeds().stream().map(Address::plain).distinct().count() < wanted.seeds().size()) {
+            problems.add("list 1 to " + Membership.MEMBERS_MAX + " addresses, not "
+                    + wanted.seeds().size());
+        } else if (wanted.seeds().stream().map(Address::plain).distinct().count()
+                < wanted.seeds().size()) {
             problems.add("an address occurs twice in " + wanted.seeds());
         }
-        Stream.concat(wanted.seeds().stream(), Stream.of(wanted.address())).distinct().forEach(address -> problems.add(
-                address.startsWith("0.0.0.0:") || address.startsWith("[::]:")
-                        ? "other machines cannot connect to '" + address + "': use a host name here, and pass this address to bind(…)"
-                        : Address.remoteProblem(address)));
-        return problems.stream().filter(problem -> !problem.isEmpty()).map(problem -> "cluster: " + problem).toList();
+        Stream.concat(wanted.seeds().stream(), Stream.of(wanted.address()))
+                .distinct()
+                .forEach(address -> problems.add(
+                        address.startsWith("0.0.0.0:") || address.startsWith("[::]:")
+                                ? "other machines cannot connect to '" + address
+                                        + "': use a host name here, and pass this address to bind(…)"
+                                : Address.remoteProblem(address)));
+        return problems.stream()
+                .filter(problem -> !problem.isEmpty())
+                .map(problem -> "cluster: " + problem)
+                .toList();
     }
 
     private List<String> joinProblems(JoinConfig wanted) {

@@ -84,8 +84,8 @@ public final class NodeHealth {
         GROUPS_AWAITING_RESTORE(false),
         /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
         UNSAFE_PLACEMENT(false),
- /** The node has not bootstrapped or joined its cluster yet: {@link NodeStatus.Members#joining}. */
- JOINING(true);
+        /** The node has not bootstrapped or joined its cluster yet: {@link NodeStatus.Members#joining}. */
+        JOINING(true);
 
         private final boolean keepsFromWork;
 

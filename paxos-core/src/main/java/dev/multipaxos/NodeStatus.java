@@ -229,7 +229,9 @@ public final class NodeStatus extends NodeStatusProperties {
          * {@return why a node that was started with {@link PaxosNode.Builder#cluster} has not bootstrapped or joined
          * its cluster yet; empty once it has} The wording may change.
          */
-        default String joining() { return ""; }
+        default String joining() {
+            return "";
+        }
     }
 
     /** Durations below this value are omitted from the string form. */
@@ -282,7 +284,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.version,
                         from.ownVersion,
                         from.valueBytes,
-                        from.origin, from.joining),
+                        from.origin,
+                        from.joining),
                 from.security);
     }
 
@@ -395,7 +398,8 @@ public final class NodeStatus extends NodeStatusProperties {
                 .version(membership().version())
                 .ownVersion(membership().ownVersion())
                 .valueBytes(membership().valueBytes())
-                .origin(membership().origin()).joining(membership().joining())
+                .origin(membership().origin())
+                .joining(membership().joining())
                 .security(security());
     }
 
@@ -631,7 +635,9 @@ public final class NodeStatus extends NodeStatusProperties {
             int version,
             int ownVersion,
             int valueBytes,
-            String origin, String joining) implements Members {
+            String origin,
+            String joining)
+            implements Members {
         @Override
         public String toString() {
             return (members.isEmpty() ? "" : "members " + members + (isSettled ? ", " : ", change in progress, "))

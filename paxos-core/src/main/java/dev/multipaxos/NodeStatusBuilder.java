@@ -58,7 +58,7 @@ public final class NodeStatusBuilder {
     int ownVersion;
     int valueBytes;
     String origin = "";
- String joining = "";
+    String joining = "";
     Map<Integer, String> zones = Map.of();
     int phase1;
     int phase2;

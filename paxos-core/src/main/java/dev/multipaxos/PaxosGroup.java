@@ -1,10 +1,9 @@
 package dev.multipaxos;
 
-import dev.multipaxos.runtime.startup.DeferredRuntime;
-import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.group.LeaderWork;
-import dev.multipaxos.runtime.host.HostCalls;
+import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.startup.DeferredRuntime;
 import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
@@ -55,7 +54,14 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
         return name;
     }
 
- @Override public ChangeFeed<C> changeFeed() { return ChangeFeed.by((request, deadline) -> call(deadline, (open, left) -> open.node().feed(request, left)), type.commands(), callDeadline); }
+    @Override
+    public ChangeFeed<C> changeFeed() {
+        return ChangeFeed.by(
+                (request, deadline) ->
+                        call(deadline, (open, left) -> open.node().feed(request, left)),
+                type.commands(),
+                callDeadline);
+    }
 
     @Override
     public Duration defaultDeadline() {
@@ -267,7 +273,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *     message gives the reason
      */
     public CompletableFuture<Void> prefer(int leader) {
-        return host.call(callDeadline, (started, left) -> started.calls().prefer(name, leader)).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().prefer(name, leader))
+                .thenAccept(id -> {});
     }
 
     /**
@@ -285,7 +292,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
      */
     public CompletableFuture<Void> move(int from, int to) {
-        return host.call(callDeadline, (started, left) -> started.calls().move(name, from, to)).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().move(name, from, to))
+                .thenAccept(id -> {});
     }
 
     /**
@@ -299,7 +307,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * @throws IllegalArgumentException if the number is out of range
      */
     public CompletableFuture<Void> setReplicas(int replicas) {
-        return host.call(callDeadline, (started, left) -> started.calls().setReplicas(name, replicas)).thenAccept(id -> {});
+        return host.call(callDeadline, (started, left) -> started.calls().setReplicas(name, replicas))
+                .thenAccept(id -> {});
     }
 
     /**
@@ -325,7 +334,9 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     private <T> CompletableFuture<T> call(
             Duration deadline, BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
         HostedGroup.Open<S, C, R> open = running();
-        return open == null ? host.call(deadline, (started, left) -> started.calls().whenOpen(type, name, left, call)) : call.apply(open, deadline);
+        return open == null
+                ? host.call(deadline, (started, left) -> started.calls().whenOpen(type, name, left, call))
+                : call.apply(open, deadline);
     }
 
     private HostedGroup.@Nullable Open<S, C, R> running() {
@@ -337,9 +348,11 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
         return group == null ? null : group.running();
     }
 
-    private @Nullable HostedGroup<S, C, R> find(@Nullable HostRuntime started) { return started == null ? null : started.calls().find(type, name); }
+    private @Nullable HostedGroup<S, C, R> find(@Nullable HostRuntime started) {
+        return started == null ? null : started.calls().find(type, name);
+    }
 
- @Override
+    @Override
     public String toString() {
         return "group \"" + name + "\" of " + type;
     }

@@ -1,8 +1,5 @@
 package dev.multipaxos;
 
-import dev.multipaxos.runtime.startup.DeferredRuntime;
-import java.util.function.Function;
-import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
@@ -10,6 +7,8 @@ import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.startup.DeferredRuntime;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class PaxosHost implements AutoCloseable {
 
     private final Launcher<HostRuntime> launcher;
- private final DeferredRuntime<HostRuntime> runtime;
+    private final DeferredRuntime<HostRuntime> runtime;
     private final List<GroupType<?, ?, ?>> types;
     private final Duration callDeadline;
     private final Limits limits;
@@ -51,7 +51,7 @@ public final class PaxosHost implements AutoCloseable {
     private PaxosHost(HostSettings settings, String address) {
         this.address = address;
         this.launcher = HostRuntime.launch(settings);
- this.runtime = launcher.runtime();
+        this.runtime = launcher.runtime();
         this.types = settings.types();
         this.callDeadline = settings.timing().callDeadline();
         this.limits = settings.limits();
@@ -122,9 +122,11 @@ public final class PaxosHost implements AutoCloseable {
         return new PaxosGroup<>(runtime, type, GroupType.checkName("group", name), callDeadline);
     }
 
-    private <T> CompletableFuture<T> call(Function<HostCalls, CompletableFuture<T>> call) { return runtime.call(callDeadline, (host, left) -> call.apply(host.calls())); }
+    private <T> CompletableFuture<T> call(Function<HostCalls, CompletableFuture<T>> call) {
+        return runtime.call(callDeadline, (host, left) -> call.apply(host.calls()));
+    }
 
- private void check(GroupType<?, ?, ?> type) {
+    private void check(GroupType<?, ?, ?> type) {
         if (!types.contains(Objects.requireNonNull(type, "type"))) {
             throw new IllegalArgumentException(
                     "this " + type + " is not one of the GroupType instances that were passed to types(…): " + types);
@@ -140,7 +142,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public CompletableFuture<Void> remove(String name) {
         GroupType.checkName("group", name);
- return call(calls -> calls.remove(name, false)).thenAccept(id -> {});
+        return call(calls -> calls.remove(name, false)).thenAccept(id -> {});
     }
 
     /**
@@ -152,7 +154,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public CompletableFuture<Void> forceRemove(String name) {
         GroupType.checkName("group", name);
- return call(calls -> calls.remove(name, true)).thenAccept(id -> {});
+        return call(calls -> calls.remove(name, true)).thenAccept(id -> {});
     }
 
     /**
@@ -184,10 +186,12 @@ public final class PaxosHost implements AutoCloseable {
     /** {@return the names of the groups on all hosts, oldest first, according to this host's copy of the catalog} */
     public List<String> names() {
         HostRuntime running = runtime.get();
- return running == null ? List.of() : running.catalog().groups().stream()
-                .filter(group -> !group.ending())
-                .map(GroupEntry::name)
-                .toList();
+        return running == null
+                ? List.of()
+                : running.catalog().groups().stream()
+                        .filter(group -> !group.ending())
+                        .map(GroupEntry::name)
+                        .toList();
     }
 
     /**
@@ -205,10 +209,12 @@ public final class PaxosHost implements AutoCloseable {
     /** {@return the status of each group on this host, sorted by name} Idle groups are not woken. */
     public List<GroupStatus> groups() {
         HostRuntime running = runtime.get();
- return running == null ? List.of() : running.groups().stream()
-                .map(HostedGroup::status)
-                .sorted(Comparator.comparing(GroupStatus::name))
-                .toList();
+        return running == null
+                ? List.of()
+                : running.groups().stream()
+                        .map(HostedGroup::status)
+                        .sorted(Comparator.comparing(GroupStatus::name))
+                        .toList();
     }
 
     /**
@@ -217,7 +223,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public HostStatus status() {
         HostRuntime running = runtime.get();
- return running == null ? HostStatus.waiting(launcher.waitingStatus()) : running.status();
+        return running == null ? HostStatus.waiting(launcher.waitingStatus()) : running.status();
     }
 
     /**
@@ -230,7 +236,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public @Nullable NodeStatus replicaStatus(String name) {
         HostRuntime running = runtime.get();
- return running == null ? null : running.replicaStatus(Objects.requireNonNull(name, "name"));
+        return running == null ? null : running.replicaStatus(Objects.requireNonNull(name, "name"));
     }
 
     /**
@@ -273,7 +279,7 @@ public final class PaxosHost implements AutoCloseable {
     public void addMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
         Objects.requireNonNull(meter, "meter");
- runtime.whenStarted(host -> host.meters(type).add(meter));
+        runtime.whenStarted(host -> host.meters(type).add(meter));
     }
 
     /**
@@ -285,7 +291,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public void addMeter(NodeMeter meter) {
         Objects.requireNonNull(meter, "meter");
- runtime.whenStarted(host -> host.hostMeters().add(meter));
+        runtime.whenStarted(host -> host.hostMeters().add(meter));
     }
 
     /**
@@ -354,7 +360,7 @@ public final class PaxosHost implements AutoCloseable {
 
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
         private int id;
- private String zone = "";
+        private String zone = "";
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -580,7 +586,8 @@ public final class PaxosHost implements AutoCloseable {
          *     storage contains a group whose type was not passed to {@link #types}
          */
         public PaxosHost start() {
-            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, MemberIdentityConfig.inZone(joinConfig, zone), bind);
+            MemberIdentityConfig self = new MemberIdentityConfig(
+                    "host", id, membership, MemberIdentityConfig.inZone(joinConfig, zone), bind);
             List<String> problems = self.problems(storage, transport);
             problems.addAll(self.bindProblems());
             addProblems(problems);
@@ -590,9 +597,7 @@ public final class PaxosHost implements AutoCloseable {
             HostSettings settings = new HostSettings(
                     id,
                     GroupFounding.catalogMembers(self.initialMembers()),
-                    joinConfig == null
-                            ? null
-                            : joinConfig.inZone(""),
+                    joinConfig == null ? null : joinConfig.inZone(""),
                     self.listensOn(),
                     storage,
                     transport,

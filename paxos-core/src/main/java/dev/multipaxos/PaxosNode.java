@@ -1,16 +1,15 @@
 package dev.multipaxos;
 
-import dev.multipaxos.runtime.calls.ChangeCall;
-import dev.multipaxos.runtime.startup.DeferredRuntime;
-import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
-import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
+import dev.multipaxos.runtime.startup.DeferredRuntime;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -51,15 +50,19 @@ import org.jspecify.annotations.Nullable;
 public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
     private final Launcher<NodeRuntime<C, R>> launcher;
- private final DeferredRuntime<NodeRuntime<C, R>> runtime;
+    private final DeferredRuntime<NodeRuntime<C, R>> runtime;
     private final StateMachine<C, R> stateMachine;
     private final Codec<C> commandCodec;
- private final Duration callDeadline;
+    private final Duration callDeadline;
 
-    private PaxosNode(Launcher<NodeRuntime<C, R>> launcher, StateMachine<C, R> stateMachine, Codec<C> commandCodec, Duration callDeadline) {
- this.commandCodec = commandCodec;
+    private PaxosNode(
+            Launcher<NodeRuntime<C, R>> launcher,
+            StateMachine<C, R> stateMachine,
+            Codec<C> commandCodec,
+            Duration callDeadline) {
+        this.commandCodec = commandCodec;
         this.launcher = launcher;
- this.runtime = launcher.runtime();
+        this.runtime = launcher.runtime();
         this.stateMachine = stateMachine;
         this.callDeadline = callDeadline;
     }
@@ -117,13 +120,15 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
         NodeRuntime<C, R> running = runtime.direct(); // This path allocates no lambda.
- return running != null ? running.group().propose(command, deadline) : runtime.call(deadline, (node, left) -> node.group().propose(command, left));
+        return running != null
+                ? running.group().propose(command, deadline)
+                : runtime.call(deadline, (node, left) -> node.group().propose(command, left));
     }
 
     @Override
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         Objects.requireNonNull(seen, "bookmark");
- return runtime.call(deadline, (node, left) -> node.group().propose(command, left, seen));
+        return runtime.call(deadline, (node, left) -> node.group().propose(command, left, seen));
     }
 
     @Override
@@ -134,13 +139,17 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                     Freshness freshness,
                     BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
                     Duration deadline) {
-                return runtime.call(deadline, (node, left) -> node.group().read(freshness, at -> query.apply(stateMachine, at), left));
+                return runtime.call(
+                        deadline,
+                        (node, left) -> node.group().read(freshness, at -> query.apply(stateMachine, at), left));
             }
 
             @Override
             public <T> CompletableFuture<T> readView(
                     Freshness freshness, Function<StateMachine<?, ?>, ViewQuery<T>> query, Duration deadline) {
-                return runtime.call(deadline, (node, left) -> node.group().readView(freshness, () -> query.apply(stateMachine), left));
+                return runtime.call(
+                        deadline,
+                        (node, left) -> node.group().readView(freshness, () -> query.apply(stateMachine), left));
             }
 
             @Override
@@ -212,9 +221,16 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         return runtime.call(deadline, (node, left) -> node.group().read(freshness, at -> query.get(), left));
     }
 
-    @Override public ChangeFeed<C> changeFeed() { return ChangeFeed.by((request, deadline) -> runtime.call(deadline, (node, left) -> node.group().feed(request, left)), commandCodec, callDeadline); }
+    @Override
+    public ChangeFeed<C> changeFeed() {
+        return ChangeFeed.by(
+                (request, deadline) ->
+                        runtime.call(deadline, (node, left) -> node.group().feed(request, left)),
+                commandCodec,
+                callDeadline);
+    }
 
- @Override
+    @Override
     public CompletableFuture<Long> snapshot() {
         return runtime.call(callDeadline, (node, left) -> node.group().snapshot());
     }
@@ -222,8 +238,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     @Override
     public Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
         LeaderWork<C, R> registration = new LeaderWork<>(work, callDeadline);
- runtime.whenStarted(node -> registration.attach(node.group()), registration::fail);
- return registration;
+        runtime.whenStarted(node -> registration.attach(node.group()), registration::fail);
+        return registration;
     }
 
     /**
@@ -264,8 +280,12 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @return an object that can be reused
      */
     public Members members() {
-        return Members.by(request -> { NodeRuntime<C, R> running = runtime.get();
- return running == null ? ChangeCall.refused(request, launcher.unavailable()) : running.group().changeMembers(request); });
+        return Members.by(request -> {
+            NodeRuntime<C, R> running = runtime.get();
+            return running == null
+                    ? ChangeCall.refused(request, launcher.unavailable())
+                    : running.group().changeMembers(request);
+        });
     }
 
     @Override
@@ -288,7 +308,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      */
     public void addMeter(NodeMeter meter) {
         Objects.requireNonNull(meter, "meter");
- runtime.whenStarted(node -> node.group().add(meter));
+        runtime.whenStarted(node -> node.group().add(meter));
     }
 
     /**
@@ -298,7 +318,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      */
     public void removeMeter(NodeMeter meter) {
         Objects.requireNonNull(meter, "meter");
- runtime.whenStarted(node -> node.group().remove(meter));
+        runtime.whenStarted(node -> node.group().remove(meter));
     }
 
     @Override
@@ -319,7 +339,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     /** {@return the current status} This method does not block, and also works after the node has stopped. */
     public NodeStatus status() {
         NodeRuntime<C, R> running = runtime.get();
- return running == null ? launcher.waitingStatus() : running.group().status();
+        return running == null ? launcher.waitingStatus() : running.group().status();
     }
 
     /**
@@ -356,7 +376,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         private final Codec<R> answers;
         private int node;
         private int group = 1;
- private String zone = "";
+        private String zone = "";
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -637,7 +657,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          */
         public PaxosNode<C, R> start() {
             JoinConfig join = MemberIdentityConfig.inZone(joinConfig, zone);
- MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, join, bind);
+            MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, join, bind);
             List<String> problems = problems(self);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
@@ -662,8 +682,11 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                             stateMachine,
                             commands,
                             answers,
-                            join, priority)),
-                    stateMachine, commands, timing.callDeadline());
+                            join,
+                            priority)),
+                    stateMachine,
+                    commands,
+                    timing.callDeadline());
         }
 
         private List<String> problems(MemberIdentityConfig self) {

@@ -29,7 +29,7 @@ public record BootstrapConfig(
         int phase2,
         List<Founder> members,
         @Nullable Origin origin,
- String name) {
+        String name) {
 
     /** The quorum system that counts zones. */
     public static final String ZONES = "zones";
@@ -46,7 +46,16 @@ public record BootstrapConfig(
     }
 
     /** Creates the record of a cluster without a name. */
-    public BootstrapConfig(int group, int alpha, int valueBytesMax, int frameBytesMax, String quorumSystem, int phase1, int phase2, List<Founder> members, @Nullable Origin origin) {
+    public BootstrapConfig(
+            int group,
+            int alpha,
+            int valueBytesMax,
+            int frameBytesMax,
+            String quorumSystem,
+            int phase1,
+            int phase2,
+            List<Founder> members,
+            @Nullable Origin origin) {
         this(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, "");
     }
 
@@ -109,7 +118,8 @@ public record BootstrapConfig(
 
     /** {@return a copy with different size limits} */
     public BootstrapConfig withLimits(int valueBytes, int frameBytes) {
-        return new BootstrapConfig(group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin, name);
+        return new BootstrapConfig(
+                group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin, name);
     }
 
     /** {@return a copy with different initial members} */
@@ -126,6 +136,7 @@ public record BootstrapConfig(
 
     /** {@return a copy with a different name} */
     public BootstrapConfig withName(String other) {
-        return new BootstrapConfig(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, other);
+        return new BootstrapConfig(
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, other);
     }
 }

@@ -59,7 +59,9 @@ public final class BootstrapConfigCodec {
             if (origin != null) {
                 out.writeByteArray(Foundation.ORIGIN_FIELD_NUMBER, encode(origin));
             }
- if (!record.name().isEmpty()) { out.writeString(Foundation.NAME_FIELD_NUMBER, record.name()); }
+            if (!record.name().isEmpty()) {
+                out.writeString(Foundation.NAME_FIELD_NUMBER, record.name());
+            }
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("writing to a byte array failed", e);
@@ -106,7 +108,7 @@ public final class BootstrapConfigCodec {
             int phase2 = 0;
             List<BootstrapConfig.Founder> members = new ArrayList<>();
             BootstrapConfig.Origin origin = null;
- String name = "";
+            String name = "";
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 switch (tag) {
                     case Foundation.GROUP_FIELD_NUMBER << 3 | VARINT -> group = in.readInt32();
@@ -133,7 +135,7 @@ public final class BootstrapConfigCodec {
                                 past.getRescued());
                     }
                     case Foundation.NAME_FIELD_NUMBER << 3 | DELIMITED -> name = in.readStringRequireUtf8();
- default -> HeaderFields.skip(in, tag);
+                    default -> HeaderFields.skip(in, tag);
                 }
             }
             in.checkLastTagWas(0);

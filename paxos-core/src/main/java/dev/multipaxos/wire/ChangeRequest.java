@@ -28,7 +28,8 @@ public record ChangeRequest(
         int phase1,
         int phase2,
         boolean withdrawn,
-        @Nullable Boolean zones, boolean automatic) {
+        @Nullable Boolean zones,
+        boolean automatic) {
     /** Copies the sets into immutable, sorted sets. */
     public ChangeRequest {
         removed = Collections.unmodifiableSet(new TreeSet<>(removed));
@@ -36,7 +37,15 @@ public record ChangeRequest(
     }
 
     /** Creates the request of an application or an operator. */
-    public ChangeRequest(long change, long base, Set<Integer> removed, Set<Integer> added, int phase1, int phase2, boolean withdrawn, @Nullable Boolean zones) {
+    public ChangeRequest(
+            long change,
+            long base,
+            Set<Integer> removed,
+            Set<Integer> added,
+            int phase1,
+            int phase2,
+            boolean withdrawn,
+            @Nullable Boolean zones) {
         this(change, base, removed, added, phase1, phase2, withdrawn, zones, false);
     }
 

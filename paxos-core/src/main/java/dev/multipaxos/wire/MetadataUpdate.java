@@ -1,10 +1,9 @@
 package dev.multipaxos.wire;
 
-import dev.multipaxos.bytes.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
-
 
 /**
  * A change of the library's own replicated metadata. It is logged as a command of a session that can never exist.
@@ -43,11 +42,19 @@ public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, i
 
     /** {@return the command to log} The token is a positive number by which the proposer recognizes the command. */
     public Command toCommand(long token) {
-        return new Command(Command.Kind.APPLY, SESSION, token, 0, Bytes.wrap(toProto().toByteArray()));
+        return new Command(
+                Command.Kind.APPLY, SESSION, token, 0, Bytes.wrap(toProto().toByteArray()));
     }
 
     public MetadataProto.Update toProto() {
-        return MetadataProto.Update.newBuilder().setKind(kind.number).setName(name).setCursorId(cursorId).setSlot(slot).setIndex(index).setNumber(number).build();
+        return MetadataProto.Update.newBuilder()
+                .setKind(kind.number)
+                .setName(name)
+                .setCursorId(cursorId)
+                .setSlot(slot)
+                .setIndex(index)
+                .setNumber(number)
+                .build();
     }
 
     public static MetadataUpdate decode(Bytes bytes) throws WireException {
@@ -61,8 +68,13 @@ public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, i
     public static MetadataUpdate of(MetadataProto.Update proto) throws WireException {
         for (Kind kind : Kind.values()) {
             if (kind.number == proto.getKind()) {
-                return new MetadataUpdate(kind, proto.getName(), proto.getCursorId(), HeaderFields.notNegative("a slot", proto.getSlot()),
-                        (int) HeaderFields.notNegative("an index", proto.getIndex()), HeaderFields.notNegative("an argument", proto.getNumber()));
+                return new MetadataUpdate(
+                        kind,
+                        proto.getName(),
+                        proto.getCursorId(),
+                        HeaderFields.notNegative("a slot", proto.getSlot()),
+                        (int) HeaderFields.notNegative("an index", proto.getIndex()),
+                        HeaderFields.notNegative("an argument", proto.getNumber()));
             }
         }
         throw HeaderFields.unknownKind("metadata update", proto.getKind());

@@ -142,7 +142,8 @@ public final class RegisterCodec {
                 .setBase(changeRequest.base())
                 .addAllRemoved(changeRequest.removed())
                 .addAllAdded(changeRequest.added())
-                .setWithdrawn(changeRequest.withdrawn()).setAutomatic(changeRequest.automatic());
+                .setWithdrawn(changeRequest.withdrawn())
+                .setAutomatic(changeRequest.automatic());
         Boolean zones = changeRequest.zones();
         return zones == null
                 ? proto.setPhase1(changeRequest.phase1())
@@ -176,7 +177,8 @@ public final class RegisterCodec {
                 (int) HeaderFields.notNegative("a quorum", counted ? counting.getPhase1() : proto.getPhase1()),
                 (int) HeaderFields.notNegative("a quorum", counted ? counting.getPhase2() : proto.getPhase2()),
                 proto.getWithdrawn(),
-                counted ? counting.getZones() : null, proto.getAutomatic());
+                counted ? counting.getZones() : null,
+                proto.getAutomatic());
     }
 
     public static MembersProto.Progress toProto(ChangeStatus progress) {

@@ -1,17 +1,16 @@
 package dev.multipaxos.sql;
 
-import io.netty.channel.Channel;
-import java.util.concurrent.CompletableFuture;
 import dev.multipaxos.Consistency;
-import java.time.Duration;
-import dev.multipaxos.sql.session.Endpoint;
-import dev.multipaxos.sql.session.Futures;
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.PaxosNode;
-import java.util.function.Supplier;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.session.Endpoint;
+import dev.multipaxos.sql.session.Futures;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The endpoint of a member whose database opens only after the member has found its cluster. Thread-safe. */
 final class DeferredEndpoint implements Endpoint {
@@ -21,7 +20,9 @@ final class DeferredEndpoint implements Endpoint {
     DeferredEndpoint(PaxosNode<?, ?> node, Supplier<Endpoint> start) {
         this.node = node;
         CompletableFuture<Integer> id = node.assignedId();
-        this.started = id.isDone() && !id.isCompletedExceptionally() ? CompletableFuture.completedFuture(start.get()) : id.thenApply(assigned -> start.get());
+        this.started = id.isDone() && !id.isCompletedExceptionally()
+                ? CompletableFuture.completedFuture(start.get())
+                : id.thenApply(assigned -> start.get());
     }
 
     /** Waits for a start that is in progress. The node must be closed. */

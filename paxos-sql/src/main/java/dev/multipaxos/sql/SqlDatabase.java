@@ -44,14 +44,14 @@ public final class SqlDatabase implements AutoCloseable {
     private final PaxosNode<Request, Answer> node;
     private final SqlStateMachine machine;
     private final DeferredEndpoint endpoint;
- private final Sessions sessions;
+    private final Sessions sessions;
     private final Transactions transactions;
 
     private SqlDatabase(PaxosNode<Request, Answer> node, SqlStateMachine machine) {
         this.node = node;
         this.machine = machine;
         this.endpoint = new DeferredEndpoint(node, () -> machine.start(new NodeCluster(node, machine.link())));
- this.sessions = new Sessions(endpoint);
+        this.sessions = new Sessions(endpoint);
         this.transactions = new Transactions(node, machine, sessions);
     }
 
@@ -249,8 +249,8 @@ public final class SqlDatabase implements AutoCloseable {
     @Override
     public void close() {
         node.close();
- endpoint.awaitStartOrStop();
- machine.close();
+        endpoint.awaitStartOrStop();
+        machine.close();
     }
 
     /** Configures a member. Either {@link #member} or {@link #join} is required. */

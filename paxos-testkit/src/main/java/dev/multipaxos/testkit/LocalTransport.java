@@ -74,7 +74,7 @@ final class LocalTransport implements Transport {
     LocalTransport(LocalNetwork network, int node) {
         this.network = network;
         this.node = node;
- this.id = node;
+        this.id = node;
         this.thread = new Thread(this::run, "local-" + node);
     }
 
@@ -100,7 +100,7 @@ final class LocalTransport implements Transport {
 
     @Override
     public void connect(int peer, String address) {
- numbers.put(peer, address.matches("local:[0-9]{1,9}") ? LocalNetwork.nodeAt(address) : peer);
+        numbers.put(peer, address.matches("local:[0-9]{1,9}") ? LocalNetwork.nodeAt(address) : peer);
         synchronized (lock) {
             wanted.add(peer);
             lock.notifyAll();
@@ -351,7 +351,7 @@ final class LocalTransport implements Transport {
                 return theirs;
             }
             id = theirs.node() == 0 ? id : theirs.node();
- Bytes answer = theirs.refusal() != null
+            Bytes answer = theirs.refusal() != null
                     ? theirs.answer()
                     : target.receiver().hello(0);
             return receiver().onHello(peer, "local-" + peer, answer);

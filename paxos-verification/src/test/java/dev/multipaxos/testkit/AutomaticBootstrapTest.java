@@ -1,40 +1,40 @@
 package dev.multipaxos.testkit;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static dev.multipaxos.fixtures.Cluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.multipaxos.Codec;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.GroupType;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
-import java.nio.file.Path;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import dev.multipaxos.Timing;
-import java.util.TreeMap;
-import static dev.multipaxos.fixtures.Cluster.await;
-
-import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes and hosts that are started with {@code cluster(…)}. Machine N has the address {@code local:N}. */
 class AutomaticBootstrapTest {
     private static final Timing TIMING = Timing.defaults().withCallDeadline(Duration.ofMinutes(1));
-    private static final GroupType<Counter, Long, Long> COUNTERS = GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
+    private static final GroupType<Counter, Long, Long> COUNTERS =
+            GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
 
     private final LocalNetwork network = new LocalNetwork(1);
     private final Map<Integer, MemoryStorage> disks = new TreeMap<>();
@@ -48,7 +48,9 @@ class AutomaticBootstrapTest {
     }
 
     private static List<String> addresses(int count) {
-        return IntStream.rangeClosed(1, count).mapToObj(machine -> "local:" + machine).toList();
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(machine -> "local:" + machine)
+                .toList();
     }
 
     private PaxosNode<Long, Long> start(int machine, int listed) {
@@ -56,8 +58,14 @@ class AutomaticBootstrapTest {
     }
 
     private PaxosNode<Long, Long> start(int machine, String name, List<String> addresses, String own) {
-        nodes.put(machine, PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64()).cluster(name, addresses, own)
-                .storage(disks.computeIfAbsent(machine, none -> new MemoryStorage())).transport(network.transport(machine)).timing(TIMING).start());
+        nodes.put(
+                machine,
+                PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
+                        .cluster(name, addresses, own)
+                        .storage(disks.computeIfAbsent(machine, none -> new MemoryStorage()))
+                        .transport(network.transport(machine))
+                        .timing(TIMING)
+                        .start());
         return node(machine);
     }
 
@@ -84,9 +92,13 @@ class AutomaticBootstrapTest {
     /** Waits until exactly the running nodes are members, and checks that each has the first write. */
     private void awaitWhole() {
         await(Duration.ofMinutes(1), () -> {
-            List<NodeStatus> all = nodes.values().stream().map(PaxosNode::status).toList();
+            List<NodeStatus> all =
+                    nodes.values().stream().map(PaxosNode::status).toList();
             List<Integer> ids = all.stream().map(NodeStatus::node).sorted().toList();
-            return all.stream().allMatch(status -> status.health().isReady() && status.membership().isSettled() && status.membership().members().equals(ids));
+            return all.stream()
+                    .allMatch(status -> status.health().isReady()
+                            && status.membership().isSettled()
+                            && status.membership().members().equals(ids));
         });
         nodes.values().forEach(node -> assertThat(node.propose(0L).join()).isEqualTo(7));
     }
@@ -102,7 +114,9 @@ class AutomaticBootstrapTest {
     void nodes_wait_for_every_address_and_then_run_the_waiting_calls() {
         start(2, 3);
         awaitReason(start(1, 3), "local:3: unreachable");
-        assertThatThrownBy(() -> node(1).propose(1L, Duration.ofMillis(1)).join()).hasCauseInstanceOf(PaxosException.Unavailable.class).hasMessageContaining("every listed address");
+        assertThatThrownBy(() -> node(1).propose(1L, Duration.ofMillis(1)).join())
+                .hasCauseInstanceOf(PaxosException.Unavailable.class)
+                .hasMessageContaining("every listed address");
         CompletableFuture<Long> early = node(1).propose(7L);
 
         awaitReason(start(3, "other", addresses(3), "local:3"), "belongs to cluster \"meta\"");
@@ -117,7 +131,8 @@ class AutomaticBootstrapTest {
         awaitWhole();
         assertThat(node(3).assignedId().join()).isEqualTo(3);
         stop(3);
-        assertThatThrownBy(() -> start(3, "other", addresses(3), "local:3")).hasMessageContaining("belongs to cluster \"meta\"");
+        assertThatThrownBy(() -> start(3, "other", addresses(3), "local:3"))
+                .hasMessageContaining("belongs to cluster \"meta\"");
     }
 
     @Test
@@ -165,13 +180,20 @@ class AutomaticBootstrapTest {
 
     @Test
     void invalid_addresses_are_reported_together() {
-        assertThatThrownBy(() -> start(1, "meta", List.of("a:1", "A:1", "b:1,c:1"), "0.0.0.0:1")).isInstanceOf(PaxosException.InvalidConfiguration.class)
+        assertThatThrownBy(() -> start(1, "meta", List.of("a:1", "A:1", "b:1,c:1"), "0.0.0.0:1"))
+                .isInstanceOf(PaxosException.InvalidConfiguration.class)
                 .hasMessageContainingAll("occurs twice", "must be one host:port", "bind(…)");
     }
 
     private PaxosHost startHost(List<String> addresses, int index, Path directory) {
-        PaxosHost host = PaxosHost.builder().cluster("meta", addresses, addresses.get(index)).types(COUNTERS)
-                .storage(FileStorage.at(directory.resolve("host-" + hosts.size())).withSegmentBytes(1 << 20)).transport(NettyTransport.tcp()).timing(TIMING).start();
+        PaxosHost host = PaxosHost.builder()
+                .cluster("meta", addresses, addresses.get(index))
+                .types(COUNTERS)
+                .storage(FileStorage.at(directory.resolve("host-" + hosts.size()))
+                        .withSegmentBytes(1 << 20))
+                .transport(NettyTransport.tcp())
+                .timing(TIMING)
+                .start();
         hosts.add(host);
         return host;
     }
@@ -189,8 +211,12 @@ class AutomaticBootstrapTest {
         lost.close();
         PaxosHost successor = startHost(addresses, 2, directory);
 
-        await(Duration.ofMinutes(1), () -> !first.status().hosts().contains(lost.status().host()));
-        assertThat(first.status().hosts()).hasSize(3).contains(successor.assignedId().join());
+        await(
+                Duration.ofMinutes(1),
+                () -> !first.status().hosts().contains(lost.status().host()));
+        assertThat(first.status().hosts())
+                .hasSize(3)
+                .contains(successor.assignedId().join());
         assertThat(successor.group(COUNTERS, "a").propose(0L).join()).isEqualTo(7);
     }
 }

@@ -1,6 +1,5 @@
 package dev.multipaxos.micrometer;
 
-import java.util.concurrent.CompletableFuture;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosHost;
@@ -12,6 +11,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
@@ -32,7 +32,7 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     private final BiConsumer<MeterRegistry, List<Runnable>> binder;
 
     private final CompletableFuture<Integer> assignedId;
- private final List<Runnable> ends = new ArrayList<>(); // guarded by this
+    private final List<Runnable> ends = new ArrayList<>(); // guarded by this
 
     /**
      * Creates the metrics of a node.
@@ -51,9 +51,10 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      */
     public PaxosMetrics(PaxosNode<?, ?> node, Iterable<Tag> tags) {
         this.assignedId = Objects.requireNonNull(node, "node").assignedId();
- Tags extra = Tags.of(tags);
- this.binder = (registry, undo) -> {
- NodeStatus status = node.status(); Tags all = Tags.of("group", Integer.toString(status.group())).and(member(status.node(), extra));
+        Tags extra = Tags.of(tags);
+        this.binder = (registry, undo) -> {
+            NodeStatus status = node.status();
+            Tags all = Tags.of("group", Integer.toString(status.group())).and(member(status.node(), extra));
             MeterSet meterSet = meterSet(registry, all, undo);
             StatusGauges gauges = new StatusGauges(new StatusSource.OfNode(node), status.node(), meterSet);
             EventMeters events = new EventMeters(gauges, meterSet);
@@ -81,9 +82,10 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      */
     public PaxosMetrics(PaxosHost host, Iterable<Tag> tags) {
         this.assignedId = Objects.requireNonNull(host, "host").assignedId();
- Tags extra = Tags.of(tags);
- this.binder = (registry, undo) -> {
- int id = host.status().host(); Tags own = member(id, extra);
+        Tags extra = Tags.of(tags);
+        this.binder = (registry, undo) -> {
+            int id = host.status().host();
+            Tags own = member(id, extra);
             MeterSet meterSet = meterSet(registry, Tags.of("group", "hosts").and(own), undo);
             StatusSource.OfHost source =
                     new StatusSource.OfHost(host, registry.config().clock());
@@ -126,7 +128,7 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         boolean hasId = assignedId.isDone();
- List<Runnable> undo = new ArrayList<>();
+        List<Runnable> undo = new ArrayList<>();
         try {
             binder.accept(registry, undo);
         } catch (RuntimeException e) { // For example, the registry has a conflicting metric of the same name.

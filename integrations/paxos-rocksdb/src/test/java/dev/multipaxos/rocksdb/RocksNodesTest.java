@@ -1,10 +1,10 @@
 package dev.multipaxos.rocksdb;
 
-import dev.multipaxos.ChangeFeed;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
@@ -290,6 +290,8 @@ class RocksNodesTest {
 
         ChangeFeed<String> feed = start(1, 1).changeFeed();
         assertThat(feed.cursors().join()).containsExactly(cursor);
-        assertThat(feed.read(cursor.position(), Duration.ZERO).join().changes()).extracting(ChangeFeed.Change::command).startsWith("increment");
+        assertThat(feed.read(cursor.position(), Duration.ZERO).join().changes())
+                .extracting(ChangeFeed.Change::command)
+                .startsWith("increment");
     }
 }

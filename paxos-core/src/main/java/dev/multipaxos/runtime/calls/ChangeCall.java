@@ -18,7 +18,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     private final Members.Request request;
     private final long id;
- private final boolean isAutomatic;
+    private final boolean isAutomatic;
     private volatile MembershipChange.Progress progress =
             new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has responded yet");
     private volatile boolean cancelled;
@@ -33,7 +33,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /** Creates a call. An automatic call is a node's request to add itself; see {@link ChangeRequest#automatic}. */
-    public ChangeCall(RequestBudget requestBudget, Members.Request request, long id, long deadlineNanos, boolean isAutomatic) {
+    public ChangeCall(
+            RequestBudget requestBudget, Members.Request request, long id, long deadlineNanos, boolean isAutomatic) {
         super(requestBudget, 0, deadlineNanos);
         this.isAutomatic = isAutomatic;
         this.request = request;
@@ -80,7 +81,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
                 request.phase1(),
                 request.phase2(),
                 leaders.isWithdrawn(),
-                request.zones(), isAutomatic);
+                request.zones(),
+                isAutomatic);
     }
 
     /**

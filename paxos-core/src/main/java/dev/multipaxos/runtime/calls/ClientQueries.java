@@ -1,11 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import java.util.function.BiFunction;
-import java.util.concurrent.CompletableFuture;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import java.util.Objects;
-import dev.multipaxos.wire.WireException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
@@ -24,11 +18,17 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -68,7 +68,7 @@ final class ClientQueries {
     private final RequestBudget requestBudget;
     private final RequestBudget watching;
     private final IntSupplier knownLeader;
- private @Nullable BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed;
+    private @Nullable BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed;
 
     ClientQueries(
             GroupConfig<?, ?> settings,
@@ -116,7 +116,9 @@ final class ClientQueries {
         reads.giveUp(read -> read instanceof ClientQuery query && query.connection == connection);
     }
 
- void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> by) { feed = by; }
+    void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> by) {
+        feed = by;
+    }
 
     /** Truncates an error text, so that text from the application cannot overflow a frame. */
     static Bytes clipped(String text) {
@@ -132,7 +134,7 @@ final class ClientQueries {
         private final int bytes;
         private final ReadTerms terms;
         private final long known;
- private final boolean isFeed;
+        private final boolean isFeed;
         private final long deadline;
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
@@ -151,7 +153,7 @@ final class ClientQueries {
             this.bytes = query.query().length();
             this.terms = query.terms();
             this.isFeed = query.isFeed();
- this.known = query.known();
+            this.known = query.known();
             this.query = query.query();
             this.deadline = deadline;
         }
@@ -183,7 +185,9 @@ final class ClientQueries {
 
         @Override
         public void expire(String why) {
-            if (isFeed) { end(Status.UNKNOWN, Bytes.EMPTY); } else if (hasView) { // A retry would only occupy another query thread.
+            if (isFeed) {
+                end(Status.UNKNOWN, Bytes.EMPTY);
+            } else if (hasView) { // A retry would only occupy another query thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
                 continueWatch();
@@ -209,13 +213,18 @@ final class ClientQueries {
             if (asked == null) {
                 return true;
             }
-            String refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, isFeed ? Action.OPERATE : Action.READ);
+            String refusal = caller.equals(Caller.ANYBODY)
+                    ? null
+                    : Permission.refusal(caller, isFeed ? Action.OPERATE : Action.READ);
             if (refusal != null) {
                 end(Status.QUERY_FAILED, clipped(refusal));
                 return true;
             }
-            if (isFeed) { serveFeed(asked); return true; }
- QueryRunner runner = execution.queryRunner();
+            if (isFeed) {
+                serveFeed(asked);
+                return true;
+            }
+            QueryRunner runner = execution.queryRunner();
             if (runner != null && !execution.hasService()) {
                 return runOnView(runner, asked, at, mayAnswer);
             }
@@ -310,7 +319,9 @@ final class ClientQueries {
         private void serveFeed(Bytes request) {
             try {
                 hasView = true;
-                CompletableFuture<?> unused = Objects.requireNonNull(feed).apply(FeedRequest.decode(request), deadline).thenAccept(response -> respond(response.encode()));
+                CompletableFuture<?> unused = Objects.requireNonNull(feed)
+                        .apply(FeedRequest.decode(request), deadline)
+                        .thenAccept(response -> respond(response.encode()));
             } catch (WireException e) {
                 reject(String.valueOf(e.getMessage()));
             }

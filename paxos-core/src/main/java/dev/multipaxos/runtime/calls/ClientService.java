@@ -1,11 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import java.util.function.BiFunction;
-import java.util.concurrent.CompletableFuture;
-import dev.multipaxos.wire.client.DiscoveryResponse;
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
@@ -19,16 +13,22 @@ import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Result;
 import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +65,8 @@ public final class ClientService {
     private String diskFull = ""; // why commands are rejected; empty if they are accepted
     private @Nullable MembershipHandler desk;
     private @Nullable AdminHandler operators;
- private @Nullable BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> discovery;
- private final Mailbox<? extends CallEvents> mailbox;
+    private @Nullable BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> discovery;
+    private final Mailbox<? extends CallEvents> mailbox;
     private Map<Integer, String> publishedMembers = Map.of(); // the member addresses that were last sent to clients
     private long publishedInstanceId;
 
@@ -100,7 +100,7 @@ public final class ClientService {
         this.members = members;
         this.execution = parts.execution();
         this.outbox = parts.outbox();
- this.mailbox = parts.mailbox();
+        this.mailbox = parts.mailbox();
         this.batcher = parts.batcher();
         this.queries = new ClientQueries(settings, members, answerBytesMax, parts);
         this.apply = parts.apply();
@@ -123,9 +123,11 @@ public final class ClientService {
     }
 
     /** Sets the change feed, which receives a request and its deadline. Must be called before the first frame. */
- public void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed) { queries.setFeed(feed); }
+    public void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed) {
+        queries.setFeed(feed);
+    }
 
- public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
+    public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
         Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller));
         try {
             ClientMessage message = ClientCodec.decode(frame);
@@ -140,7 +142,10 @@ public final class ClientService {
                 onChange(client, change.changeRequest(), frame.length(), leading, leader);
             } else if (discovery != null && message instanceof ClientMessage.Discover request) {
                 client.operates = true;
-                CompletableFuture<?> unused = discovery.apply(caller, request).thenAccept(response -> ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
+                CompletableFuture<?> unused = discovery
+                        .apply(caller, request)
+                        .thenAccept(response ->
+                                ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
             } else if (operators != null && message instanceof ClientMessage.Operate asked) {
                 onOperate(client, asked, operators);
             } else {
@@ -288,8 +293,10 @@ public final class ClientService {
         } else if (command.kind() != Command.Kind.APPLY) {
             return null;
         }
-        if (command.session() == MetadataUpdate.SESSION) { return "session " + command.session() + " is reserved for the members"; }
- int taken = valueBytesMax.getAsInt();
+        if (command.session() == MetadataUpdate.SESSION) {
+            return "session " + command.session() + " is reserved for the members";
+        }
+        int taken = valueBytesMax.getAsInt();
         if (command.payloadBytes() > taken) {
             return "a command of " + command.payloadBytes() + " bytes is larger than the cluster's limit of " + taken;
         }

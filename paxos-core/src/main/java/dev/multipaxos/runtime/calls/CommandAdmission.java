@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.AdmittingStateMachine.Sender;
 import dev.multipaxos.Codec;
@@ -14,6 +13,7 @@ import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.Objects;
 import java.util.function.IntSupplier;
@@ -113,7 +113,9 @@ public final class CommandAdmission<C> {
         public @Nullable String problem(CommandReader command) {
             replacement = null;
             String problem = first.problem(command);
-            if (problem != null || command.kind() != Command.Kind.APPLY || command.session() == MetadataUpdate.SESSION) {
+            if (problem != null
+                    || command.kind() != Command.Kind.APPLY
+                    || command.session() == MetadataUpdate.SESSION) {
                 return problem;
             }
             Decision decision = decide(sender, command.payload());

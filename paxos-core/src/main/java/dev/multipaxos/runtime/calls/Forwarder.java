@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -8,6 +7,7 @@ import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
@@ -141,7 +141,8 @@ public final class Forwarder {
      */
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
-            case APPLY -> command.session() == MetadataUpdate.SESSION ? null : execution.problem(node, command.payload());
+            case APPLY ->
+                command.session() == MetadataUpdate.SESSION ? null : execution.problem(node, command.payload());
             case RAISE -> ONLY_A_LEADER;
             case OPEN, KEEP_ALIVE, CLOSE -> null;
         };

@@ -70,7 +70,9 @@ public final class StatusText {
         put(fields, "ownVersion", status.membership().ownVersion());
         put(fields, "valueBytes", status.membership().valueBytes());
         put(fields, "origin", status.membership().origin());
- if (!status.membership().joining().isEmpty()) { put(fields, "joining", status.membership().joining()); }
+        if (!status.membership().joining().isEmpty()) {
+            put(fields, "joining", status.membership().joining());
+        }
         put(fields, "snapshotTimeMillis", time(status));
         put(fields, "diskLevel", status.storage().disk().level());
         put(fields, "diskUsableBytes", status.storage().disk().usableBytes());
@@ -319,7 +321,8 @@ public final class StatusText {
                 .version((int) fields.number("version"))
                 .ownVersion((int) fields.number("ownVersion"))
                 .valueBytes((int) fields.number("valueBytes"))
-                .origin(fields.text("origin")).joining(fields.text("joining"))
+                .origin(fields.text("origin"))
+                .joining(fields.text("joining"))
                 .ballot(new Ballot(fields.number("ballotRound"), (int) fields.number("ballotNode")))
                 .snapshotTime(snapshotMillis == 0 ? null : Instant.ofEpochMilli(snapshotMillis))
                 .disk(new DiskSpace(

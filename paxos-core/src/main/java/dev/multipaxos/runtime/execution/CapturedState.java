@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.Snapshot;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.SessionTable;
@@ -29,7 +29,9 @@ public record CapturedState(
         SessionTable sessions,
         FeatureLevels levels,
         @Nullable Register members,
-        long instanceId, Bytes metadata, Snapshot application) {
+        long instanceId,
+        Bytes metadata,
+        Snapshot application) {
 
     /**
      * The first slot that the initial members decide. If the membership has changed since then, the new membership is
@@ -38,7 +40,13 @@ public record CapturedState(
     static final long FOUNDING_SLOT = 1;
 
     /** Creates a state without metadata. */
-    public CapturedState(long slot, SessionTable sessions, FeatureLevels levels, @Nullable Register members, long instanceId, Snapshot application) {
+    public CapturedState(
+            long slot,
+            SessionTable sessions,
+            FeatureLevels levels,
+            @Nullable Register members,
+            long instanceId,
+            Snapshot application) {
         this(slot, sessions, levels, members, instanceId, Bytes.EMPTY, application);
     }
 

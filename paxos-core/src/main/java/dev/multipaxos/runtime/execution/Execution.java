@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.runtime.metadata.GroupMetadata;
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
@@ -15,6 +13,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.checkpoint.CapturedCheckpoint;
 import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.ViewQuery;
@@ -23,6 +22,7 @@ import dev.multipaxos.service.RequestService;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.SnapshotPart;
@@ -60,14 +60,14 @@ public final class Execution<C, R> implements SlotExecution {
     private final ChosenMembers members;
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
     private final GroupMetadata metadata = new GroupMetadata();
- private final StateIdentity identity = new StateIdentity(metadata);
+    private final StateIdentity identity = new StateIdentity(metadata);
     private final Watches watches = new Watches();
     private final LogEvents events;
     private @Nullable DigestAccumulator digestAccumulator; // null while the journal is replayed
     private @Nullable EncodedService<C, R> service; // null unless the state machine is attached as a service
     private @Nullable QueryRunner queryRunner;
     private boolean wasApplied; // whether the current command has reached the state machine
- private volatile int sessionCount;
+    private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
     private volatile long timerMillis = LogEvents.NEVER;
@@ -245,12 +245,14 @@ public final class Execution<C, R> implements SlotExecution {
         events.ended(at, sessions.takeEnded());
         events.fire(at);
         command.rewind();
- metadata.logged(slot, chosen.commands().length());
- for (int index = 0; command.next(); index++) {
- wasApplied = false;
+        metadata.logged(slot, chosen.commands().length());
+        for (int index = 0; command.next(); index++) {
+            wasApplied = false;
             at.session = events.visibleSession(command.session());
             execute(at, command, resultSink);
- if (!wasApplied && command.kind() == Command.Kind.APPLY) { notApplied(slot, index, command); }
+            if (!wasApplied && command.kind() == Command.Kind.APPLY) {
+                notApplied(slot, index, command);
+            }
             events.ended(at, sessions.takeEnded());
             Thread.interrupted(); // the state machine, a codec or a callback may have left the interrupt flag set
         }
@@ -326,7 +328,7 @@ public final class Execution<C, R> implements SlotExecution {
      */
     private Bytes apply(StateMachine.Context at, CommandReader command) {
         wasApplied = true;
- C decoded;
+        C decoded;
         try {
             decoded = decode(command.payload());
         } catch (Throwable thrown) {
@@ -417,7 +419,13 @@ public final class Execution<C, R> implements SlotExecution {
      */
     public CapturedState capture(long slot) {
         return new CapturedState(
-                slot, sessions.capture(), levels.now(), members.changed(), identity.instanceId(), metadata.encode(), snapshot(slot));
+                slot,
+                sessions.capture(),
+                levels.now(),
+                members.changed(),
+                identity.instanceId(),
+                metadata.encode(),
+                snapshot(slot));
     }
 
     private Snapshot snapshot(long slot) {
@@ -455,7 +463,7 @@ public final class Execution<C, R> implements SlotExecution {
         members.restore(header.register());
         members.forgetStored();
         identity.snapshotRestored(header.instanceId());
- metadata.restore(header.slot(), header.metadata());
+        metadata.restore(header.slot(), header.metadata());
         try {
             if (durable == null) {
                 stateMachine.restore(in);
@@ -623,9 +631,11 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /** {@return the assigned node ids and the cursors of the change feed} */
- public GroupMetadata metadata() { return metadata; }
+    public GroupMetadata metadata() {
+        return metadata;
+    }
 
- /** {@return the cluster that the state belongs to} */
+    /** {@return the cluster that the state belongs to} */
     public StateIdentity identity() {
         return identity;
     }

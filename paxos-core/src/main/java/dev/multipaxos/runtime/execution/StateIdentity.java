@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
@@ -67,13 +67,15 @@ public final class StateIdentity {
 
     /** Reads the binding from the entries of a store that holds the given slot. */
     void storeOpened(long slot, List<Entry> entries) throws WireException {
- Bytes storedMetadata = Bytes.EMPTY;
- for (Entry entry : entries) {
+        Bytes storedMetadata = Bytes.EMPTY;
+        for (Entry entry : entries) {
             Bytes value = entry.value();
             if (value != null && entry.key().equals(ClusterFeatureLevels.KEY)) {
                 stored = StoreBinding.decode(value);
- storedMetadata = StoreBinding.metadata(value); } }
- metadata.restore(Math.max(0, slot), storedMetadata);
+                storedMetadata = StoreBinding.metadata(value);
+            }
+        }
+        metadata.restore(Math.max(0, slot), storedMetadata);
         StoreBinding binding = stored;
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
@@ -101,7 +103,8 @@ public final class StateIdentity {
         stored = binding;
         List<Entry> all = new ArrayList<>(changed);
         all.removeIf(entry -> entry.key().equals(ClusterFeatureLevels.KEY));
-        all.add(new Entry(ClusterFeatureLevels.KEY, StoreBinding.withMetadata(binding.encode(levels), metadata.encode())));
+        all.add(new Entry(
+                ClusterFeatureLevels.KEY, StoreBinding.withMetadata(binding.encode(levels), metadata.encode())));
         return all;
     }
 }

@@ -1,30 +1,37 @@
 package dev.multipaxos.runtime.feed;
 
-import dev.multipaxos.runtime.execution.Applier;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.Command;
-import dev.multipaxos.wire.CommandReader;
-import java.util.function.Consumer;
-import dev.multipaxos.wire.client.FeedResponse;
-import dev.multipaxos.runtime.metadata.GroupMetadata;
-import dev.multipaxos.runtime.journal.JournalWriter;
-import java.util.List;
-import dev.multipaxos.runtime.journal.LogReader;
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.SlotState;
-import dev.multipaxos.wire.stored.StoredMetadata;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.LogReader;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.wire.stored.StoredMetadata;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
 /**
  * Reads executed commands from this member's own log: from memory if possible, and otherwise from the journal. Called
  * on the event loop.
  *
  * @param pageBytes the size at which a page ends; a page always has room for one command
  */
-public record FeedLog(Replica replica, Applier apply, JournalWriter journal, LogReader reader, GroupMetadata metadata, int pageBytes) {
+public record FeedLog(
+        Replica replica,
+        Applier apply,
+        JournalWriter journal,
+        LogReader reader,
+        GroupMetadata metadata,
+        int pageBytes) {
     private static final int SLOTS_MAX = 2_048;
     private static final FeedResponse MISSING = FeedResponse.failed(FeedResponse.Outcome.TRUNCATED, "");
     private static final FeedResponse LATER = FeedResponse.failed(FeedResponse.Outcome.UNAVAILABLE, "");
@@ -42,7 +49,8 @@ public record FeedLog(Replica replica, Applier apply, JournalWriter journal, Log
             long durable = Math.min(to, journal.vouchedUpTo());
             if (!values.isEmpty()) {
                 receiver.accept(page(from, index, values));
-            } else if (from > durable || !reader.copy(from, durable, pageBytes, found -> receiver.accept(page(from, index, found)))) {
+            } else if (from > durable
+                    || !reader.copy(from, durable, pageBytes, found -> receiver.accept(page(from, index, found)))) {
                 receiver.accept(LATER);
             }
         }
@@ -72,7 +80,10 @@ public record FeedLog(Replica replica, Applier apply, JournalWriter journal, Log
             long slot = from + i;
             CommandReader command = commands(slot, values.get(i));
             for (int index = 0; command.next(); index++) {
-                if (!takeSkipped(skipped, slot, index) && (i > 0 || index >= fromIndex) && command.kind() == Command.Kind.APPLY && command.session() != MetadataUpdate.SESSION) {
+                if (!takeSkipped(skipped, slot, index)
+                        && (i > 0 || index >= fromIndex)
+                        && command.kind() == Command.Kind.APPLY
+                        && command.session() != MetadataUpdate.SESSION) {
                     bytes += command.bytes();
                     if (bytes > pageBytes && !commands.isEmpty()) {
                         return FeedResponse.page(commands, slot, index);

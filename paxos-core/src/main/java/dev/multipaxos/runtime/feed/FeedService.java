@@ -1,39 +1,47 @@
 package dev.multipaxos.runtime.feed;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.calls.CallEvents;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import dev.multipaxos.wire.peer.ControlMessage;
-import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.leadership.HeldCall;
-import java.util.List;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import java.util.Map;
-import dev.multipaxos.runtime.leadership.MetadataProposer;
-import dev.multipaxos.wire.MetadataUpdate;
-import dev.multipaxos.runtime.peer.Outbox;
-import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.loop.StopReason;
-import java.util.TreeMap;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
 /**
  * Serves the requests of the change feed (decision 71). A member that has installed a snapshot lacks the log before it,
  * so it fetches such pages from the other members. Owned by the event loop, except for {@link #serve}.
  */
 public final class FeedService {
     /** The collaborators of this class. */
-    public record Parts(FeedLog log, MetadataProposer proposer, PendingReads reads, Mailbox<? extends CallEvents> mailbox, Outbox outbox, Handshake handshake,
-            RequestBudget requestBudget, TurnClock clock) {}
+    public record Parts(
+            FeedLog log,
+            MetadataProposer proposer,
+            PendingReads reads,
+            Mailbox<? extends CallEvents> mailbox,
+            Outbox outbox,
+            Handshake handshake,
+            RequestBudget requestBudget,
+            TurnClock clock) {}
 
     private static final long PEER_TIMEOUT_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 5_000_000_000L;
@@ -67,7 +75,11 @@ public final class FeedService {
 
     /** Sends a page to a member that lacks it. */
     public void onRequest(int from, ControlMessage.ServiceRequest message) {
-        Consumer<FeedResponse> respond = response -> onLoop(() -> parts.outbox().send(from, new ControlMessage.ServiceResponse(message.id(), ControlMessage.ServiceResponse.Status.OK, response.encode(), true)));
+        Consumer<FeedResponse> respond = response -> onLoop(() -> parts.outbox()
+                .send(
+                        from,
+                        new ControlMessage.ServiceResponse(
+                                message.id(), ControlMessage.ServiceResponse.Status.OK, response.encode(), true)));
         try {
             FeedRequest request = FeedRequest.decode(message.payload());
             log.read(Math.max(1, request.slot()), request.index(), respond);
@@ -93,7 +105,13 @@ public final class FeedService {
     }
 
     private FeedResponse cursors() {
-        return new FeedResponse(FeedResponse.Outcome.OK, "", List.of(), log.apply().finishedUpTo() + 1, 0, log.metadata().cursors());
+        return new FeedResponse(
+                FeedResponse.Outcome.OK,
+                "",
+                List.of(),
+                log.apply().finishedUpTo() + 1,
+                0,
+                log.metadata().cursors());
     }
 
     private enum Stage {
@@ -123,11 +141,16 @@ public final class FeedService {
             long slot = update == null ? request.slot() : update.slot();
             long end = log.apply().finishedUpTo() + 1;
             if (slot > end) {
-                succeed(FeedResponse.failed(FeedResponse.Outcome.AFTER_END, "slot " + slot + " is after the end of the log, which is slot " + end
-                        + ". The position belongs to another group, or the cluster was restored from an older backup"));
+                succeed(
+                        FeedResponse.failed(
+                                FeedResponse.Outcome.AFTER_END,
+                                "slot " + slot + " is after the end of the log, which is slot " + end
+                                        + ". The position belongs to another group, or the cluster was restored from an older backup"));
             } else if (update != null) {
-                CompletableFuture<?> unused = parts.proposer().propose(update, deadlineNanos())
-                        .whenComplete((done, failure) -> succeed(failure == null ? cursors() : unavailable(String.valueOf(failure.getMessage()))));
+                CompletableFuture<?> unused = parts.proposer()
+                        .propose(update, deadlineNanos())
+                        .whenComplete((done, failure) -> succeed(
+                                failure == null ? cursors() : unavailable(String.valueOf(failure.getMessage()))));
             } else if (slot == 0) {
                 succeed(cursors());
             } else if (slot < end) {
@@ -135,7 +158,10 @@ public final class FeedService {
             } else {
                 long nowNanos = parts.clock().nowNanos();
                 stage = Stage.AWAITS_SLOT;
-                dueNanos = nowNanos + Math.min(request.waitMillis() * 1_000_000L, Math.min(WAIT_NANOS_MAX, (deadlineNanos() - nowNanos) / 2));
+                dueNanos = nowNanos
+                        + Math.min(
+                                request.waitMillis() * 1_000_000L,
+                                Math.min(WAIT_NANOS_MAX, (deadlineNanos() - nowNanos) / 2));
                 log.apply().read(slot, this, () -> true);
                 onWaiting(nowNanos);
             }
@@ -172,17 +198,23 @@ public final class FeedService {
                 int peer = unasked.remove();
                 undecided.add(peer);
                 id = ++lastId;
-                if (parts.handshake().levels(peer).covers(FeatureLevels.METADATA) && parts.outbox().send(peer, new ControlMessage.ServiceRequest(id, request.encode(), true))) {
+                if (parts.handshake().levels(peer).covers(FeatureLevels.METADATA)
+                        && parts.outbox().send(peer, new ControlMessage.ServiceRequest(id, request.encode(), true))) {
                     fetching.put(id, this);
                     stage = Stage.AWAITS_PEER;
                     dueNanos = parts.clock().nowNanos() + PEER_TIMEOUT_NANOS;
                     return;
                 }
             }
-            succeed(undecided.isEmpty()
-                    ? FeedResponse.failed(FeedResponse.Outcome.TRUNCATED, "no member has the changes from slot " + request.slot()
-                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
-                    : unavailable("this member does not have the changes from slot " + request.slot() + ". Members " + undecided + " may have them, but are unreachable, lagging or below feature level 10"));
+            succeed(
+                    undecided.isEmpty()
+                            ? FeedResponse.failed(
+                                    FeedResponse.Outcome.TRUNCATED,
+                                    "no member has the changes from slot " + request.slot()
+                                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
+                            : unavailable("this member does not have the changes from slot " + request.slot()
+                                    + ". Members " + undecided
+                                    + " may have them, but are unreachable, lagging or below feature level 10"));
         }
 
         void onPeerPage(FeedResponse page) {
@@ -211,8 +243,13 @@ public final class FeedService {
         @Override
         public void expire() {
             fetching.remove(id);
-            succeed(stage == Stage.AWAITS_SLOT ? FeedResponse.page(List.of(), request.slot(), request.index())
-                    : unavailable("the request to the change feed timed out" + (parts.proposer().problem().isEmpty() ? "" : ": " + parts.proposer().problem())));
+            succeed(
+                    stage == Stage.AWAITS_SLOT
+                            ? FeedResponse.page(List.of(), request.slot(), request.index())
+                            : unavailable("the request to the change feed timed out"
+                                    + (parts.proposer().problem().isEmpty()
+                                            ? ""
+                                            : ": " + parts.proposer().problem())));
         }
     }
 }

@@ -1,12 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.runtime.feed.FeedLog;
-import dev.multipaxos.runtime.feed.FeedService;
-import dev.multipaxos.runtime.membership.AutomaticJoin;
-import dev.multipaxos.runtime.membership.DiscoveryService;
-import dev.multipaxos.runtime.leadership.MetadataProposer;
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
@@ -41,6 +34,8 @@ import dev.multipaxos.runtime.execution.ExecutedSessions;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.feed.FeedLog;
+import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
@@ -48,6 +43,7 @@ import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.GroupConfig;
@@ -60,6 +56,8 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
+import dev.multipaxos.runtime.membership.DiscoveryService;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
@@ -81,6 +79,7 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -88,6 +87,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Creates the components of one member of a group and connects them, without starting them. */
@@ -144,8 +144,8 @@ public final class GroupAssembly {
     private final AdmissionControl admissionControl;
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
- private final FeedService feed;
- private final @Nullable AutomaticJoin automaticJoin;
+    private final FeedService feed;
+    private final @Nullable AutomaticJoin automaticJoin;
 
     /**
      * Assembles a member.
@@ -325,14 +325,21 @@ public final class GroupAssembly {
                 leadership,
                 admissionControl.disks(),
                 clock);
-        MetadataProposer metadata = new MetadataProposer(execution.metadata(), leadership, handshake, reads, requestBudget, clock,
+        MetadataProposer metadata = new MetadataProposer(
+                execution.metadata(),
+                leadership,
+                handshake,
+                reads,
+                requestBudget,
+                clock,
                 identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
         feed = feed(metadata);
- clients.setFeed(feed::serve);
- automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
+        clients.setFeed(feed::serve);
+        automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
         if (!start.address().isEmpty()) {
             String cluster = start.cluster().isEmpty() ? identity.founding().name() : start.cluster();
-            clients.setDiscovery(new DiscoveryService(cluster, identity, changes, handshake, founding, connected, metadata, clock)::respond);
+            clients.setDiscovery(new DiscoveryService(
+                    cluster, identity, changes, handshake, founding, connected, metadata, clock)::respond);
         }
         clients.setHandlers(
                 changes,
@@ -361,7 +368,10 @@ public final class GroupAssembly {
                         proposals,
                         reads,
                         leaderCalls,
-                        memberRequests, feed, transfers, divergenceDetector,
+                        memberRequests,
+                        feed,
+                        transfers,
+                        divergenceDetector,
                         levels),
                 leadership,
                 admissionControl,
@@ -568,8 +578,16 @@ public final class GroupAssembly {
     }
 
     private FeedService feed(MetadataProposer proposer) {
-        FeedLog log = new FeedLog(driver.replica(), apply, journal, reader, execution.metadata(), Math.min(PART_BYTES_MAX, gatheredBytesMax() / 2));
-        return new FeedService(new FeedService.Parts(log, proposer, reads, mailbox, outbox, handshake, requestBudget, clock), identity.firstNumber());
+        FeedLog log = new FeedLog(
+                driver.replica(),
+                apply,
+                journal,
+                reader,
+                execution.metadata(),
+                Math.min(PART_BYTES_MAX, gatheredBytesMax() / 2));
+        return new FeedService(
+                new FeedService.Parts(log, proposer, reads, mailbox, outbox, handshake, requestBudget, clock),
+                identity.firstNumber());
     }
 
     private ClientService clients(Batcher batcher) {
@@ -604,7 +622,7 @@ public final class GroupAssembly {
                 slot -> driver.handle(new Input.Snapshotted(slot)),
                 transfers::discardBefore);
         trim.retainForCursors(execution.metadata()::retainedFrom);
- Snapshots made = new Snapshots(
+        Snapshots made = new Snapshots(
                 node,
                 settings.retention(),
                 recoveredState.initialSnapshotState(),
@@ -630,8 +648,8 @@ public final class GroupAssembly {
             upgrade.wantServices();
         }
         // A cluster with a name has never run an earlier version, so the raised level prevents no rollback.
- boolean isNew = !identity.founding().name().isEmpty() && identity.group() != BootstrapConfig.CATALOG;
- if (isNew || execution.hasMachineOf(OrderedStateMachine.class)) {
+        boolean isNew = !identity.founding().name().isEmpty() && identity.group() != BootstrapConfig.CATALOG;
+        if (isNew || execution.hasMachineOf(OrderedStateMachine.class)) {
             upgrade.wantOrder();
         }
         return upgrade;
@@ -821,11 +839,15 @@ public final class GroupAssembly {
     }
 
     /** {@return the task that makes this node a member; null unless the node joins automatically} */
- public @Nullable AutomaticJoin automaticJoin() { return automaticJoin; }
+    public @Nullable AutomaticJoin automaticJoin() {
+        return automaticJoin;
+    }
 
- FeedService feed() { return feed; }
+    FeedService feed() {
+        return feed;
+    }
 
- MemberRequests memberRequests() {
+    MemberRequests memberRequests() {
         return memberRequests;
     }
 

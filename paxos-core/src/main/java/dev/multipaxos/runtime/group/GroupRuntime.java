@@ -1,9 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import dev.multipaxos.wire.WireException;
-import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -43,11 +39,15 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.ViewQuery;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -204,7 +204,10 @@ public final class GroupRuntime<C, R> {
         long deadlineNanos = deadline(deadline);
         try {
             FeedRequest request = FeedRequest.decode(encoded);
-            return read(Freshness.of(Consistency.LINEARIZABLE), at -> assembly.feed().serve(request, deadlineNanos), deadline)
+            return read(
+                            Freshness.of(Consistency.LINEARIZABLE),
+                            at -> assembly.feed().serve(request, deadlineNanos),
+                            deadline)
                     .thenCompose(served -> served)
                     .whenCompleteAsync((response, failure) -> {}, callbacks::execute)
                     .thenApply(FeedResponse::encode);
@@ -432,7 +435,7 @@ public final class GroupRuntime<C, R> {
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the view was published at the last tick, so it may lag
         AutomaticJoin join = assembly.automaticJoin();
- return NodeStatus.builder()
+        return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
                 .role(why == null ? view.role() : Role.STOPPED)
@@ -475,7 +478,8 @@ public final class GroupRuntime<C, R> {
                         Instant.ofEpochMilli(time.currentTimeMillis())))
                 .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
-                .ownVersion(settings.version()).joining(join == null || why != null ? "" : join.progress())
+                .ownVersion(settings.version())
+                .joining(join == null || why != null ? "" : join.progress())
                 .valueBytes(assembly.valueBytesMax())
                 .origin(
                         identity.founding().origin() == null

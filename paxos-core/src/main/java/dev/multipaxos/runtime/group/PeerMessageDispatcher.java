@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
@@ -12,6 +11,7 @@ import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
@@ -62,7 +62,8 @@ final class PeerMessageDispatcher implements PeerFrames {
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
-            MemberRequests memberRequests, FeedService feed,
+            MemberRequests memberRequests,
+            FeedService feed,
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
             ClusterFeatureLevels levels) {}
@@ -270,9 +271,11 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.reads().onReadIndex(from, question);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ServiceRequest request && request.isFeed()) { parts.feed().onRequest(from, request);
- } else if (controlMessage instanceof ControlMessage.ServiceResponse response && response.isFeed()) { parts.feed().onResponse(response);
- } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request && request.isFeed()) {
+            parts.feed().onRequest(from, request);
+        } else if (controlMessage instanceof ControlMessage.ServiceResponse response && response.isFeed()) {
+            parts.feed().onResponse(response);
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
             parts.memberRequests().onRequest(from, request, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             parts.leaderCalls().onResponse(from, response);

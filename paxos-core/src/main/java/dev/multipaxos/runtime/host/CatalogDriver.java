@@ -61,7 +61,7 @@ final class CatalogDriver implements PooledGroup {
 
     private static final Logger LOG = LoggerFactory.getLogger(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
- private static final long RETIRE_RETRY_NANOS = 1_000_000_000;
+    private static final long RETIRE_RETRY_NANOS = 1_000_000_000;
 
     private final HostLoop loop;
     private final Parts host;
@@ -73,7 +73,7 @@ final class CatalogDriver implements PooledGroup {
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean wakeRequested = true;
     private int reporting;
- private long retiredNanos;
+    private long retiredNanos;
     private String refusal = ""; // The reason why the last membership change of the catalog failed.
     private boolean isAnnouncing;
     private boolean hasRequestedUpgrade;
@@ -82,7 +82,7 @@ final class CatalogDriver implements PooledGroup {
 
     CatalogDriver(HostLoop loop, Parts host) {
         this.loop = loop;
- this.retiredNanos = loop.nowNanos();
+        this.retiredNanos = loop.nowNanos();
         this.host = host;
         this.node = host.catalogNode();
         this.journal = host.catalogRuntime().journal();
@@ -131,8 +131,9 @@ final class CatalogDriver implements PooledGroup {
         reporting--;
         if (answer == null) {
             report(command);
-        } else if (command instanceof CatalogCommand.Retire) { logRefusal(answer.refusal());
- } else if (command instanceof CatalogCommand.Announce) {
+        } else if (command instanceof CatalogCommand.Retire) {
+            logRefusal(answer.refusal());
+        } else if (command instanceof CatalogCommand.Announce) {
             isAnnouncing = false;
             checkRole();
             if (!answer.refusal().isEmpty()) {
@@ -206,8 +207,10 @@ final class CatalogDriver implements PooledGroup {
                 announce();
             }
         }
-        if (isCurrent && node.assembly().automaticJoin() != null) { retirePredecessors(register); }
- if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
+        if (isCurrent && node.assembly().automaticJoin() != null) {
+            retirePredecessors(register);
+        }
+        if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
             survey.scheduleAfterPush();
         }
         if (journal.writer().space().level() != host.journal().space().level()) {
@@ -243,7 +246,11 @@ final class CatalogDriver implements PooledGroup {
         retiredNanos = loop.nowNanos();
         for (int other : node.assembly().addresses().sharingAddressWith(host.self())) {
             HostEntry entry = host.catalog().host(other);
-            if (other < host.self() && !node.identity().isFounder(host.self()) && register.members().contains(other) && !node.gate().connected().contains(other) && (entry == null || !entry.retired())) {
+            if (other < host.self()
+                    && !node.identity().isFounder(host.self())
+                    && register.members().contains(other)
+                    && !node.gate().connected().contains(other)
+                    && (entry == null || !entry.retired())) {
                 report(new CatalogCommand.Retire(other, ableHosts()));
             }
         }

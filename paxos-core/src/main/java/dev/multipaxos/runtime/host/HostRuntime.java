@@ -1,8 +1,5 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.startup.ClusterDiscovery;
-import dev.multipaxos.runtime.loop.JoinConfig;
-import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
@@ -25,6 +22,7 @@ import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
@@ -37,6 +35,8 @@ import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
 import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.runtime.startup.ClusterDiscovery;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -88,9 +88,19 @@ public final class HostRuntime {
             return Launcher.of(start(settings));
         }
         return Launcher.start(
-                new ClusterDiscovery.Settings("host", BootstrapConfig.CATALOG, join, settings.bind(), settings.limits(), settings.isWitness()),
-                settings.storage(), settings.transport(),
-                new Launcher.Steps<>(found -> start(settings.identified(found.node(), found.join(), found.transport())), settings.listener()::stopped, () -> {}));
+                new ClusterDiscovery.Settings(
+                        "host",
+                        BootstrapConfig.CATALOG,
+                        join,
+                        settings.bind(),
+                        settings.limits(),
+                        settings.isWitness()),
+                settings.storage(),
+                settings.transport(),
+                new Launcher.Steps<>(
+                        found -> start(settings.identified(found.node(), found.join(), found.transport())),
+                        settings.listener()::stopped,
+                        () -> {}));
     }
 
     /**

@@ -64,6 +64,22 @@ public record HostSettings(
 
     /** {@return a copy for a host that has found its cluster} */
     HostSettings identified(int id, JoinConfig join, Transport running) {
-        return new HostSettings(id, membership, join, bind, storage, running, timing, limits, retention, version, types, groupsMax, listener, loader, zone, isWitness);
+        return new HostSettings(
+                id,
+                membership,
+                join,
+                bind,
+                storage,
+                running,
+                timing,
+                limits,
+                retention,
+                version,
+                types,
+                groupsMax,
+                listener,
+                loader,
+                zone,
+                isWitness);
     }
 }

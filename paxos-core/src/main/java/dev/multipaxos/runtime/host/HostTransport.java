@@ -105,9 +105,11 @@ final class HostTransport implements Transport {
     }
 
     @Override
- public int certifiedNode() throws IOException { return transport.certifiedNode(); }
+    public int certifiedNode() throws IOException {
+        return transport.certifiedNode();
+    }
 
- @Override
+    @Override
     public CertificateStatus certificateStatus() {
         return transport.certificateStatus();
     }

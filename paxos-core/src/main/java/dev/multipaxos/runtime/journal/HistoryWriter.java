@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.journal;
 
-import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -9,6 +8,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.Requirement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
@@ -77,7 +77,15 @@ public final class HistoryWriter implements AutoCloseable {
         snapshotSlot = old.slot();
         snapshot = storage.snapshots().create(founding.group(), snapshotSlot);
         continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Header(
-                old.slot(), old.logTimeMillis(), old.writtenMillis(), 1, old.sessions(), old.levels(), null, InstanceId.UNKNOWN, old.metadata())));
+                old.slot(),
+                old.logTimeMillis(),
+                old.writtenMillis(),
+                1,
+                old.sessions(),
+                old.levels(),
+                null,
+                InstanceId.UNKNOWN,
+                old.metadata())));
         continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Configuration(1, founding)));
     }
 

@@ -1,11 +1,12 @@
 package dev.multipaxos.runtime.leadership;
 
-import java.util.function.BooleanSupplier;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.execution.ReadTask;
-import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.StateMachine;
+import dev.multipaxos.wire.client.ReadTerms;
+import java.util.function.BooleanSupplier;
+
 /**
  * A call of the library that waits in {@link dev.multipaxos.runtime.calls.PendingReads#hold}, which enforces its
  * deadline and calls {@link #onWaiting} periodically.

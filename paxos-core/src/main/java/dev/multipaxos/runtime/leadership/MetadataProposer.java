@@ -1,17 +1,18 @@
 package dev.multipaxos.runtime.leadership;
 
-import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.wire.Command;
-import java.util.concurrent.CompletableFuture;
-import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.runtime.metadata.GroupMetadata;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import java.util.SplittableRandom;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.MetadataUpdate;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
 /**
  * Proposes updates of the library's metadata through the leader, and resends them until this node has executed them.
  * An update belongs to no session, so it may be executed more than once. Owned by the event loop.
@@ -28,7 +29,14 @@ public final class MetadataProposer {
     private long lastToken;
 
     /** The seed must differ between all runs of all members, so that they use different tokens. */
-    public MetadataProposer(GroupMetadata metadata, Leadership leadership, Handshake handshake, PendingReads reads, RequestBudget requestBudget, TurnClock clock, long seed) {
+    public MetadataProposer(
+            GroupMetadata metadata,
+            Leadership leadership,
+            Handshake handshake,
+            PendingReads reads,
+            RequestBudget requestBudget,
+            TurnClock clock,
+            long seed) {
         this.metadata = metadata;
         this.leadership = leadership;
         this.handshake = handshake;
@@ -43,14 +51,16 @@ public final class MetadataProposer {
         if (leadership.leader() == 0) {
             return "no leader is known";
         }
-        return leadership.isLeading() || handshake.levels(leadership.leader()).covers(FeatureLevels.METADATA) ? ""
+        return leadership.isLeading() || handshake.levels(leadership.leader()).covers(FeatureLevels.METADATA)
+                ? ""
                 : "the leader, node " + leadership.leader() + ", runs a library below feature level 10: upgrade it";
     }
 
     /** {@return the last assigned node id after the update} The future completes on any thread of the node. */
     public CompletableFuture<Integer> propose(MetadataUpdate update, long deadlineNanos) {
         if (!requestBudget.enter(1, 0)) {
-            return CompletableFuture.failedFuture(new PaxosException.Overloaded("too many calls are pending (Limits.pendingCalls); try again later"));
+            return CompletableFuture.failedFuture(
+                    new PaxosException.Overloaded("too many calls are pending (Limits.pendingCalls); try again later"));
         }
         Proposal proposal = new Proposal(update.toCommand(++lastToken), deadlineNanos);
         proposal.begin();
@@ -91,7 +101,8 @@ public final class MetadataProposer {
         @Override
         public void expire() {
             metadata.takeWaiter(command.sequence());
-            fail(new PaxosException.OutcomeUnknown(problem().isEmpty() ? "the leader did not commit the request in time" : problem()));
+            fail(new PaxosException.OutcomeUnknown(
+                    problem().isEmpty() ? "the leader did not commit the request in time" : problem()));
         }
     }
 }

@@ -80,6 +80,24 @@ public record NodeSettings<C, R>(
 
     /** {@return a copy for a node that has found its cluster} */
     public NodeSettings<C, R> identified(int id, JoinConfig join, Transport running) {
-        return new NodeSettings<>(id, group, membership, bind, storage, running, timing, limits, retention, version, forcesOnLoop, forgetsRefusal, listener, stateMachine, commands, answers, join, priority);
+        return new NodeSettings<>(
+                id,
+                group,
+                membership,
+                bind,
+                storage,
+                running,
+                timing,
+                limits,
+                retention,
+                version,
+                forcesOnLoop,
+                forgetsRefusal,
+                listener,
+                stateMachine,
+                commands,
+                answers,
+                join,
+                priority);
     }
 }

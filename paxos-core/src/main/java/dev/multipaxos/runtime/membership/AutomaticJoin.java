@@ -1,18 +1,19 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.calls.ChangeCall;
-import dev.multipaxos.core.Configuration;
-import java.time.Duration;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
-import dev.multipaxos.runtime.leadership.MetadataProposer;
-import dev.multipaxos.runtime.peer.NodeIdentity;
-import org.jspecify.annotations.Nullable;
+import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import java.time.Duration;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
 /** Asks the leader to make this node a member, and repeats the request until it succeeds. Owned by the event loop. */
 public final class AutomaticJoin {
     private static final long RETRY_NANOS = 200_000_000;
@@ -47,7 +48,8 @@ public final class AutomaticJoin {
     private boolean hasJoined() {
         Register register = replica.register();
         Configuration former = register.former();
-        return register.isRemoved(identity.node()) || (former == null ? register.members() : former).contains(identity.node());
+        return register.isRemoved(identity.node())
+                || (former == null ? register.members() : former).contains(identity.node());
     }
 
     /** Called periodically. */
@@ -72,7 +74,9 @@ public final class AutomaticJoin {
         if (last != null && (!last.isOver() || nowNanos - requestedNanos < RETRY_NANOS)) {
             return last;
         } else if (last != null) {
-            refusal = last.future().handle((members, failure) -> failure == null ? "" : String.valueOf(failure.getMessage())).join();
+            refusal = last.future()
+                    .handle((members, failure) -> failure == null ? "" : String.valueOf(failure.getMessage()))
+                    .join();
         }
         RequestBudget own = new RequestBudget(1, 0); // The application's calls must not be able to block the join.
         own.enter(1, 0);

@@ -1,14 +1,15 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.ChangeRequest;
-import java.util.stream.Collectors;
-import java.util.function.IntToLongFunction;
-import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.ChangeRequest;
 import java.util.Set;
+import java.util.function.IntToLongFunction;
+import java.util.stream.Collectors;
+
 /**
  * The leader's rules for the request of a node that adds itself (decision 65).
  *
@@ -28,12 +29,23 @@ record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connec
         Set<Integer> replaced = leader.group() == BootstrapConfig.CATALOG ? Set.of() : predecessors(request, register);
         Quorums quorums = register.members().quorums();
         boolean keepsQuorums = replaced.size() == 1 && !quorums.equals(Quorums.majority(quorums.voters()));
-        return new ChangeRequest(request.change(), request.base(), replaced, request.added(),
-                keepsQuorums ? quorums.phase1() : 0, keepsQuorums ? quorums.phase2() : 0, request.withdrawn(), null, true);
+        return new ChangeRequest(
+                request.change(),
+                request.base(),
+                replaced,
+                request.added(),
+                keepsQuorums ? quorums.phase1() : 0,
+                keepsQuorums ? quorums.phase2() : 0,
+                request.withdrawn(),
+                null,
+                true);
     }
 
     private Set<Integer> predecessors(ChangeRequest request, Register register) {
-        return request.added().stream().flatMap(node -> addresses.sharingAddressWith(node).stream()).filter(register.members()::contains).collect(Collectors.toSet());
+        return request.added().stream()
+                .flatMap(node -> addresses.sharingAddressWith(node).stream())
+                .filter(register.members()::contains)
+                .collect(Collectors.toSet());
     }
 
     /** {@return why a resolved request cannot be carried out now; empty if it can} */

@@ -217,7 +217,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     private JoinRules joins() {
-        return new JoinRules(identity, parts.addresses(), parts.connected().get(), node -> storage(replica.register(), node));
+        return new JoinRules(
+                identity, parts.addresses(), parts.connected().get(), node -> storage(replica.register(), node));
     }
 
     private ChangeStatus refuse(ChangeRequest changeRequest, String problem) {
@@ -339,7 +340,7 @@ public final class MemberChanges implements MembershipHandler {
         Set<String> zones = new HashSet<>();
         for (int node : nodes) {
             long storage = changeRequest.automatic() ? joins().storage(node) : storage(register, node);
- if (storage == 0) {
+            if (storage == 0) {
                 return waiting(changeRequest, node, 0, reason(node, 0));
             }
             String zone = countsZones(register, changeRequest) ? zone(register.members(), node) : "";

@@ -1,15 +1,16 @@
 package dev.multipaxos.runtime.metadata;
 
 import dev.multipaxos.bytes.Bytes;
-import java.util.function.IntConsumer;
-import java.util.List;
-import java.util.Map;
 import dev.multipaxos.wire.MetadataUpdate;
-import org.jspecify.annotations.Nullable;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.StoredCursor;
 import dev.multipaxos.wire.stored.StoredMetadata;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
-import dev.multipaxos.wire.WireException;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Executes {@link MetadataUpdate}s, and holds their result: the last assigned node id and the cursors of the change
  * feed. The safety of the protocol does not depend on this state, because earlier versions do not keep it. The apply
@@ -64,12 +65,16 @@ public final class GroupMetadata {
         OpenCursor named = cursors.get(update.name());
         OpenCursor same = named != null && named.stored.id() == update.cursorId() ? named : null;
         switch (update.kind()) {
-            case ASSIGN_ID -> lastNodeId = (int) Math.min(Math.max(lastNodeId, update.number()), Integer.MAX_VALUE - 1) + 1;
+            case ASSIGN_ID ->
+                lastNodeId = (int) Math.min(Math.max(lastNodeId, update.number()), Integer.MAX_VALUE - 1) + 1;
             case OPEN_CURSOR -> {
                 if (named != null) {
                     named.stored = named.stored.limitedTo(update.number());
                 } else if (cursors.size() < CURSORS_MAX) {
-                    cursors.put(update.name(), new OpenCursor(new StoredCursor(update.name(), update.cursorId(), slot, 0, update.number(), List.of())));
+                    cursors.put(
+                            update.name(),
+                            new OpenCursor(new StoredCursor(
+                                    update.name(), update.cursorId(), slot, 0, update.number(), List.of())));
                 }
             }
             case COMMIT_CURSOR -> {
@@ -91,7 +96,9 @@ public final class GroupMetadata {
         synchronized (this) {
             for (OpenCursor cursor : cursors.values()) {
                 cursor.unmarkedBytes += bytes + SLOT_OVERHEAD_BYTES;
-                for (; cursor.unmarkedBytes >= cursor.stored.stepBytes(); cursor.unmarkedBytes -= cursor.stored.stepBytes()) {
+                for (;
+                        cursor.unmarkedBytes >= cursor.stored.stepBytes();
+                        cursor.unmarkedBytes -= cursor.stored.stepBytes()) {
                     cursor.stored = cursor.stored.marked(slot);
                     isChanged = true;
                 }
@@ -136,7 +143,8 @@ public final class GroupMetadata {
         if (cursors.isEmpty()) {
             return lastNodeId == 0 ? Bytes.EMPTY : new StoredMetadata(lastNodeId, List.of(), 0, List.of()).encode();
         }
-        return new StoredMetadata(lastNodeId, cursors(), skipped.completeFrom(), skipped.between(0, Long.MAX_VALUE)).encode();
+        return new StoredMetadata(lastNodeId, cursors(), skipped.completeFrom(), skipped.between(0, Long.MAX_VALUE))
+                .encode();
     }
 
     /** Replaces the state with the state that was stored after a slot. */

@@ -1,8 +1,9 @@
 package dev.multipaxos.runtime.metadata;
 
+import dev.multipaxos.wire.stored.StoredMetadata;
 import java.util.ArrayDeque;
 import java.util.List;
-import dev.multipaxos.wire.stored.StoredMetadata;
+
 /**
  * The commands that are in the log but were not executed, such as retries. The change feed needs this list, because the
  * journal alone does not show which commands were executed. Guarded by the {@link GroupMetadata} that owns it.
@@ -21,12 +22,14 @@ final class SkippedCommands {
     void add(long slot, int index, long neededFrom) {
         StoredMetadata.Skipped last = ranges.peekLast();
         boolean continues = last != null && last.slot() == slot && last.last() + 1 == index;
-        ranges.add(new StoredMetadata.Skipped(slot, continues ? ranges.removeLast().first() : index, index));
+        ranges.add(
+                new StoredMetadata.Skipped(slot, continues ? ranges.removeLast().first() : index, index));
         forget(neededFrom);
     }
 
     void forget(long neededFrom) {
-        while (ranges.size() > RANGES_MAX || (ranges.size() > UNNEEDED_MAX && ranges.element().slot() < neededFrom)) {
+        while (ranges.size() > RANGES_MAX
+                || (ranges.size() > UNNEEDED_MAX && ranges.element().slot() < neededFrom)) {
             completeFrom = ranges.remove().slot() + 1;
         }
     }
@@ -36,7 +39,9 @@ final class SkippedCommands {
     }
 
     List<StoredMetadata.Skipped> between(long fromSlot, long toSlot) {
-        return ranges.stream().filter(range -> range.slot() >= fromSlot && range.slot() <= toSlot).toList();
+        return ranges.stream()
+                .filter(range -> range.slot() >= fromSlot && range.slot() <= toSlot)
+                .toList();
     }
 
     void restore(long from, List<StoredMetadata.Skipped> stored) {

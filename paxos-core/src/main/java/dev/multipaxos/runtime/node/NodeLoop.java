@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
@@ -13,6 +12,7 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.IsolationDetector;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.membership.SeedSearch;
@@ -39,7 +39,7 @@ public final class NodeLoop implements Job {
     private final ApplyWakeupPolicy applyWakeup;
     private final SeedCheck seedCheck;
     private final SeedSearch seeds;
- private final @Nullable AutomaticJoin automaticJoin;
+    private final @Nullable AutomaticJoin automaticJoin;
     private final MembershipMonitor members;
     private final IsolationDetector isolationDetector;
     private final LeaderPriority leaderPriority;
@@ -81,7 +81,7 @@ public final class NodeLoop implements Job {
                 parts.mailbox(),
                 now);
         this.automaticJoin = parts.automaticJoin();
- this.members = parts.membershipMonitor();
+        this.members = parts.membershipMonitor();
         this.isolationDetector = new IsolationDetector(
                 settings,
                 new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected),
@@ -160,7 +160,9 @@ public final class NodeLoop implements Job {
         isolationDetector.sweep(loop.lastFrameNanos());
         leaderPriority.sweep(nowNanos);
         disks.sweep();
- if (automaticJoin != null) { automaticJoin.sweep(nowNanos); }
+        if (automaticJoin != null) {
+            automaticJoin.sweep(nowNanos);
+        }
         if (health != null) {
             health.logIfDue(nowNanos);
         }

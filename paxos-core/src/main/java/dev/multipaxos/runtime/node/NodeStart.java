@@ -1,20 +1,20 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.runtime.startup.ClusterDiscovery;
-import dev.multipaxos.runtime.startup.Launcher;
-import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
+import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
@@ -41,13 +41,23 @@ public final class NodeStart {
             return Launcher.of(start(settings));
         }
         return Launcher.start(
-                new ClusterDiscovery.Settings("node", settings.group(), join, settings.bind(), settings.limits(), settings.stateMachine() instanceof Stateless),
-                settings.storage(), settings.transport(),
-                new Launcher.Steps<>(found -> start(settings.identified(found.node(), found.join(), found.transport())), settings.listener()::stopped, () -> {
-                    if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
-                        Resources.close(managed, "the state machine");
-                    }
-                }));
+                new ClusterDiscovery.Settings(
+                        "node",
+                        settings.group(),
+                        join,
+                        settings.bind(),
+                        settings.limits(),
+                        settings.stateMachine() instanceof Stateless),
+                settings.storage(),
+                settings.transport(),
+                new Launcher.Steps<>(
+                        found -> start(settings.identified(found.node(), found.join(), found.transport())),
+                        settings.listener()::stopped,
+                        () -> {
+                            if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
+                                Resources.close(managed, "the state machine");
+                            }
+                        }));
     }
 
     /**

@@ -111,7 +111,7 @@ public final class AddressBook {
     /** Handles a lost connection, and forgets the node if it was removed or has abandoned its join. */
     public void lost(int node) {
         Contact contact = contacts.get(node);
- if (node != self && (register.isRemoved(node) || (contact != null && isAbandoned(contact)))) {
+        if (node != self && (register.isRemoved(node) || (contact != null && isAbandoned(contact)))) {
             contacts.remove(node);
             if (connectedAddresses.remove(node) != null) {
                 transport.disconnect(node);
@@ -177,13 +177,19 @@ public final class AddressBook {
     /** {@return the other known nodes that have the same address as the given node, ascending} */
     public List<Integer> sharingAddressWith(int node) {
         Contact own = contacts.get(node);
-        return own == null || own.address().isEmpty() ? List.of()
-                : contacts.values().stream().filter(other -> other.node() != node && isSame(other.address(), own.address())).map(Contact::node).toList();
+        return own == null || own.address().isEmpty()
+                ? List.of()
+                : contacts.values().stream()
+                        .filter(other -> other.node() != node && isSame(other.address(), own.address()))
+                        .map(Contact::node)
+                        .toList();
     }
 
     /** {@return whether a node never became a member, and a member with a later id has taken over its address} */
     private boolean isAbandoned(Contact contact) {
         return !register.isMember(contact.node())
-                && contacts.tailMap(contact.node(), false).values().stream().anyMatch(later -> register.isMember(later.node()) && isSame(later.address(), contact.address()));
+                && contacts.tailMap(contact.node(), false).values().stream()
+                        .anyMatch(
+                                later -> register.isMember(later.node()) && isSame(later.address(), contact.address()));
     }
 }

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.peer;
 
-import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
@@ -13,6 +12,7 @@ import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.Founder;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ public record BootstrapCheck(
             BootstrapConfig record = BootstrapConfigCodec.decode(stored);
             checkKind(settings, record);
             // member(…) configures neither the origin nor the name.
- asWritten = asWritten.withOrigin(record.origin()).withName(record.name());
+            asWritten = asWritten.withOrigin(record.origin()).withName(record.name());
             configured = configured.withOrigin(record.origin()).withName(record.name());
             return new BootstrapCheck(record, stored, record.equals(asWritten) ? record : configured, asWritten);
         } catch (WireException e) {
@@ -251,7 +251,7 @@ public record BootstrapCheck(
             }
         };
         differ.compare("cluster name", PeerText.quoted(one.name()), PeerText.quoted(other.name()));
- differ.compare("group", one.group(), other.group());
+        differ.compare("group", one.group(), other.group());
         differ.compare("Limits.alpha", one.alpha(), other.alpha());
         differ.compare("Limits.valueBytes", one.valueBytesMax(), other.valueBytesMax());
         differ.compare("Limits.frameBytes", one.frameBytesMax(), other.frameBytesMax());

@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.snapshot;
 
-import java.util.function.LongSupplier;
 import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 
@@ -24,7 +24,7 @@ public final class JournalTrim {
     private final LongConsumer snapshotted;
     private final LongConsumer discardBefore;
     private final JournalHold hold;
- private LongSupplier cursors = () -> Long.MAX_VALUE;
+    private LongSupplier cursors = () -> Long.MAX_VALUE;
     private final long trimmedBefore; // Earlier runs trimmed the journal up to this slot.
 
     private long snapshotSlot; // A snapshot covers the log up to this slot.
@@ -80,9 +80,11 @@ public final class JournalTrim {
     }
 
     /** Sets the source of the first slot that the cursors of the change feed need. */
- public void retainForCursors(LongSupplier firstSlot) { cursors = firstSlot; }
+    public void retainForCursors(LongSupplier firstSlot) {
+        cursors = firstSlot;
+    }
 
- /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
+    /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
     void sweep() {
         if (due) {
             due = false;
@@ -169,8 +171,10 @@ public final class JournalTrim {
     void trim() {
         long held = isSpaceLow ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
         long upTo = Math.min(Math.max(snapshotSlot, stored), lowestNeeded.applyAsLong(held) - 1);
-        if (!isSpaceLow) { upTo = Math.min(upTo, Math.max(trimmedUpTo, cursors.getAsLong() - 1)); }
- if (upTo > 0 || (upTo == 0 && hasRolled)) {
+        if (!isSpaceLow) {
+            upTo = Math.min(upTo, Math.max(trimmedUpTo, cursors.getAsLong() - 1));
+        }
+        if (upTo > 0 || (upTo == 0 && hasRolled)) {
             trimmedUpTo = Math.max(trimmedUpTo, upTo);
             logRelease(lowestNeeded.applyAsLong(0), upTo);
             storage.trim(upTo, isSpaceLow ? 0 : retention.keepBytes(), damagedEnd);

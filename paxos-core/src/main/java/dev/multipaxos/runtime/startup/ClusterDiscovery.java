@@ -1,28 +1,29 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.runtime.peer.Address;
-import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.Limits;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.NodeStatusBuilder;
+import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.bytes.Bytes;
-import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.io.IOException;
 import java.time.Instant;
-import dev.multipaxos.runtime.loop.JoinConfig;
-import dev.multipaxos.Limits;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.Map;
-import dev.multipaxos.NodeStatus;
-import dev.multipaxos.NodeStatusBuilder;
-import org.jspecify.annotations.Nullable;
-import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.SecurityStatus;
-import java.util.stream.Stream;
-import dev.multipaxos.spi.Transport;
-import java.util.TreeMap;
-import dev.multipaxos.wire.WireException;
+
 /**
  * Finds the cluster and the id of a node that has an empty directory, by applying {@link DiscoveryRules} to rounds of
  * requests. Nothing is written before the result is known. One thread calls {@link #poll}, which never blocks.
@@ -76,9 +77,16 @@ public final class ClusterDiscovery {
         Limits limits = settings.limits();
         this.settings = settings;
         this.listed = join.seeds().stream().map(Address::plain).sorted().toList();
-        String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group()) + " at " + listed
-                + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes() + ", frameBytes " + limits.frameBytes();
-        this.self = new DiscoveryResponse.Empty(join.cluster(), Address.plain(join.address()), unstarted.certifiedNode(), shared, join.zone(), settings.isWitness());
+        String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group())
+                + " at " + listed + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes()
+                + ", frameBytes " + limits.frameBytes();
+        this.self = new DiscoveryResponse.Empty(
+                join.cluster(),
+                Address.plain(join.address()),
+                unstarted.certifiedNode(),
+                shared,
+                join.zone(),
+                settings.isWitness());
         this.responder = new DiscoveryResponder(settings.group(), self, this::reason);
         this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
         this.requests = new DiscoveryRequests(transport, settings.group());
@@ -93,8 +101,14 @@ public final class ClusterDiscovery {
 
     /** {@return the status of the waiting node} Any thread may call this. */
     NodeStatusBuilder status() {
-        return NodeStatus.builder().node(0).group(settings.group()).port(transport.port()).bootCount(0).joining(reason)
-                .security(new SecurityStatus(transport.certificateStatus(), SecurityStatus.NONE.encryption(), Instant.now()));
+        return NodeStatus.builder()
+                .node(0)
+                .group(settings.group())
+                .port(transport.port())
+                .bootCount(0)
+                .joining(reason)
+                .security(new SecurityStatus(
+                        transport.certificateStatus(), SecurityStatus.NONE.encryption(), Instant.now()));
     }
 
     void close() {
@@ -114,7 +128,8 @@ public final class ClusterDiscovery {
             roundNanos = nowNanos;
             round.clear();
         }
-        Stream.concat(listed.stream(), responder.members().stream()).filter(address -> !address.equals(self.address()))
+        Stream.concat(listed.stream(), responder.members().stream())
+                .filter(address -> !address.equals(self.address()))
                 .forEach(address -> round.computeIfAbsent(address, to -> requests.send(to, false)));
         boolean isComplete = round.values().stream().allMatch(CompletableFuture::isDone);
         return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
@@ -122,8 +137,10 @@ public final class ClusterDiscovery {
 
     private @Nullable Identity evaluate(boolean isComplete, long nowNanos) throws WireException {
         Map<String, DiscoveryRequests.Outcome> outcomes = new TreeMap<>();
-        round.forEach((address, request) -> outcomes.put(address, request.getNow(new DiscoveryRequests.Outcome(null, address + " has not responded"))));
-        DiscoveryRules.Decision decision = new DiscoveryRules(settings.group(), settings.limits(), self, listed, outcomes).decide();
+        round.forEach((address, request) -> outcomes.put(
+                address, request.getNow(new DiscoveryRequests.Outcome(null, address + " has not responded"))));
+        DiscoveryRules.Decision decision =
+                new DiscoveryRules(settings.group(), settings.limits(), self, listed, outcomes).decide();
         if (isComplete || decision instanceof DiscoveryRules.Join) {
             isInRound = false;
             roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - begunNanos) / 20);
@@ -137,7 +154,12 @@ public final class ClusterDiscovery {
             idRequest = requests.send(join.address(), true);
         } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
             if (!bootstrap.isFirst() || nowNanos - begunNanos >= LISTEN_NANOS) {
-                LOG.info("{} {} bootstraps the new cluster {} with {}", settings.kind(), bootstrap.node(), PeerText.quoted(self.cluster()), listed);
+                LOG.info(
+                        "{} {} bootstraps the new cluster {} with {}",
+                        settings.kind(),
+                        bootstrap.node(),
+                        PeerText.quoted(self.cluster()),
+                        listed);
                 return identity(bootstrap.node(), bootstrap.foundingRecord(), List.of());
             }
             reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
@@ -148,7 +170,8 @@ public final class ClusterDiscovery {
     private @Nullable Identity onId(DiscoveryRequests.Outcome outcome) {
         idRequest = null;
         String problem = outcome.response() == null ? outcome.failure() : "the member has restarted";
-        if (outcome.response() instanceof DiscoveryResponse.Initialized member && member.cluster().equals(self.cluster())) {
+        if (outcome.response() instanceof DiscoveryResponse.Initialized member
+                && member.cluster().equals(self.cluster())) {
             if (member.assigned() != 0) {
                 return joined(member.assigned(), member);
             }

@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.wire.client.DiscoveryResponse;
-import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
@@ -13,9 +11,11 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class ClusterJoin {
 
     private final NodeSettings<?, ?> settings;
     private final JoinConfig joinConfig;
- private volatile String responder = ""; // a seed that has described the cluster
+    private volatile String responder = ""; // a seed that has described the cluster
 
     private ClusterJoin(NodeSettings<?, ?> settings, JoinConfig joinConfig) {
         this.settings = settings;
@@ -71,10 +71,20 @@ public final class ClusterJoin {
         try {
             if (stored.length() > 0) {
                 int node = settings.node() == 0 ? settings.storage().node() : settings.node();
-                checkName(settings, joinConfig, BootstrapConfigCodec.decode(stored).name());
- return with(settings, node, settings.transport(), joinConfig, stored, List.of());
+                checkName(
+                        settings,
+                        joinConfig,
+                        BootstrapConfigCodec.decode(stored).name());
+                return with(settings, node, settings.transport(), joinConfig, stored, List.of());
             } else if (joinConfig.isAutomatic()) {
- return with(settings, settings.node(), settings.transport(), joinConfig, joinConfig.foundingRecord(), joinConfig.contacts()); }
+                return with(
+                        settings,
+                        settings.node(),
+                        settings.transport(),
+                        joinConfig,
+                        joinConfig.foundingRecord(),
+                        joinConfig.contacts());
+            }
             return new ClusterJoin(settings, joinConfig).ask(settings);
         } catch (WireException e) {
             throw new IOException(
@@ -82,9 +92,11 @@ public final class ClusterJoin {
         }
     }
 
-    private static void checkName(NodeSettings<?, ?> settings, JoinConfig joinConfig, String stored) throws IOException {
+    private static void checkName(NodeSettings<?, ?> settings, JoinConfig joinConfig, String stored)
+            throws IOException {
         if (joinConfig.isAutomatic() && !stored.isEmpty() && !stored.equals(joinConfig.cluster())) {
-            throw new IOException(settings.storage() + " belongs to cluster " + PeerText.quoted(stored) + ", but cluster(…) names " + PeerText.quoted(joinConfig.cluster())
+            throw new IOException(settings.storage() + " belongs to cluster " + PeerText.quoted(stored)
+                    + ", but cluster(…) names " + PeerText.quoted(joinConfig.cluster())
                     + ". Correct the name or the directory; a cluster cannot be renamed");
         }
     }
@@ -98,15 +110,21 @@ public final class ClusterJoin {
         if (certified != 0) {
             return certified;
         }
-        DiscoveryResponse response = new DiscoveryRequests(transport, settings.group()).send(responder, true).join().response();
-        return response instanceof DiscoveryResponse.Initialized member && member.assigned() != 0 && member.view().foundingRecord().equals(cluster.foundingRecord())
-                ? member.assigned() : free(cluster);
+        DiscoveryResponse response = new DiscoveryRequests(transport, settings.group())
+                .send(responder, true)
+                .join()
+                .response();
+        return response instanceof DiscoveryResponse.Initialized member
+                        && member.assigned() != 0
+                        && member.view().foundingRecord().equals(cluster.foundingRecord())
+                ? member.assigned()
+                : free(cluster);
     }
 
     private <C, R> NodeSettings<C, R> ask(NodeSettings<C, R> raw) throws IOException {
         EarlyTransport transport =
                 new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes(), null);
- try {
+        try {
             ClientMessage.Description cluster = ask(transport);
             int node = raw.node() == 0 ? chooseId(transport, cluster) : raw.node();
             Register register = cluster.register();
@@ -181,7 +199,7 @@ public final class ClusterJoin {
                     try {
                         if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
                             responder = seed;
- described.complete(answer);
+                            described.complete(answer);
                         } else {
                             failed(seed + " sent an unexpected response");
                         }

@@ -1,17 +1,18 @@
 package dev.multipaxos.runtime.startup;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.function.BiFunction;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.util.function.Function;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.StopReason;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The runtime of a node or host, which may not exist yet because the node is still looking for its cluster. Calls wait
  * for the runtime, and are then made in their original order. Thread-safe.
@@ -56,14 +57,20 @@ public final class DeferredRuntime<T> {
         }
         long deadlineNanos = System.nanoTime() + (deadline.toDays() > 0 ? Duration.ofDays(1) : deadline).toNanos();
         CompletableFuture<V> result = new CompletableFuture<>();
-        add(new Waiter<>(deadlineNanos, started -> {
-            try {
-                CompletableFuture<?> unused = call.apply(started, Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime())))
-                        .handle((value, failure) -> failure == null ? result.complete(value) : result.completeExceptionally(failure));
-            } catch (RuntimeException | Error e) {
-                result.completeExceptionally(e);
-            }
-        }, result::completeExceptionally));
+        add(new Waiter<>(
+                deadlineNanos,
+                started -> {
+                    try {
+                        CompletableFuture<?> unused = call.apply(
+                                        started, Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime())))
+                                .handle((value, failure) -> failure == null
+                                        ? result.complete(value)
+                                        : result.completeExceptionally(failure));
+                    } catch (RuntimeException | Error e) {
+                        result.completeExceptionally(e);
+                    }
+                },
+                result::completeExceptionally));
         return result;
     }
 
@@ -84,7 +91,8 @@ public final class DeferredRuntime<T> {
             return CompletableFuture.completedFuture(value.apply(running));
         }
         CompletableFuture<V> result = new CompletableFuture<>();
-        whenStarted(started -> runCallbacks(() -> result.complete(value.apply(started))), result::completeExceptionally);
+        whenStarted(
+                started -> runCallbacks(() -> result.complete(value.apply(started))), result::completeExceptionally);
         return result;
     }
 
@@ -100,23 +108,31 @@ public final class DeferredRuntime<T> {
         if (running != null) {
             waiter.run().accept(running);
         } else {
-            waiter.fail().accept(why != null ? why.exception(false)
-                    : new PaxosException.Overloaded(callsMax + " calls are waiting for the cluster (Limits.pendingCalls); the call was rejected, try again later"));
+            waiter.fail()
+                    .accept(
+                            why != null
+                                    ? why.exception(false)
+                                    : new PaxosException.Overloaded(
+                                            callsMax
+                                                    + " calls are waiting for the cluster (Limits.pendingCalls); the call was rejected, try again later"));
         }
     }
 
     /** Fails the calls whose deadline has passed. */
     synchronized void expire(long nowNanos, Supplier<PaxosException> why) {
         List<Waiter<T>> expired = new ArrayList<>();
-        waiters.removeIf(waiter -> waiter.deadlineNanos() != null && waiter.deadlineNanos() - nowNanos <= 0 && expired.add(waiter));
+        waiters.removeIf(waiter ->
+                waiter.deadlineNanos() != null && waiter.deadlineNanos() - nowNanos <= 0 && expired.add(waiter));
         fail(expired, why);
     }
 
     /** Makes the runtime visible to {@link #get}. */
- void publish(T started) { runtime = started; }
+    void publish(T started) {
+        runtime = started;
+    }
 
- /** Makes the waiting calls. */
- void started(T started) {
+    /** Makes the waiting calls. */
+    void started(T started) {
         runtime = started;
         for (Waiter<T> next = nextOrOpen(); next != null; next = nextOrOpen()) {
             next.run().accept(started);

@@ -1,15 +1,16 @@
 package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import java.util.concurrent.CompletableFuture;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.WireException;
+
 /** Sends the requests with which a node looks for its cluster. */
 record DiscoveryRequests(Transport transport, int group) {
     /**
@@ -27,25 +28,26 @@ record DiscoveryRequests(Transport transport, int group) {
     /** {@return a future that completes within the transport's timeout, and never fails} */
     CompletableFuture<Outcome> send(String address, boolean wantsId) {
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        transport.ask(address, hello(group), ClientCodec.head(new ClientMessage.Discover(wantsId)), new Transport.Answer() {
-            @Override
-            public void answered(Bytes frame) {
-                try {
-                    if (ClientCodec.decode(frame) instanceof ClientMessage.Discovered discovered) {
-                        outcome.complete(new Outcome(discovered.response(), ""));
-                    } else {
-                        failed(address + " runs a library below feature level 10: upgrade it");
+        transport.ask(
+                address, hello(group), ClientCodec.head(new ClientMessage.Discover(wantsId)), new Transport.Answer() {
+                    @Override
+                    public void answered(Bytes frame) {
+                        try {
+                            if (ClientCodec.decode(frame) instanceof ClientMessage.Discovered discovered) {
+                                outcome.complete(new Outcome(discovered.response(), ""));
+                            } else {
+                                failed(address + " runs a library below feature level 10: upgrade it");
+                            }
+                        } catch (WireException e) {
+                            failed(address + " sent a response that cannot be decoded: " + e.getMessage());
+                        }
                     }
-                } catch (WireException e) {
-                    failed(address + " sent a response that cannot be decoded: " + e.getMessage());
-                }
-            }
 
-            @Override
-            public void failed(String why) {
-                outcome.complete(new Outcome(null, why));
-            }
-        });
+                    @Override
+                    public void failed(String why) {
+                        outcome.complete(new Outcome(null, why));
+                    }
+                });
         return outcome;
     }
 }

@@ -1,22 +1,23 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.runtime.peer.Address;
-import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.Map;
-import dev.multipaxos.Membership;
-import dev.multipaxos.wire.PeerText;
 import java.util.Set;
-import java.util.function.Supplier;
-import dev.multipaxos.spi.Transport;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import dev.multipaxos.wire.WireException;
+import java.util.function.Supplier;
+
 /**
  * Handles the inbound connections of a node that has an empty directory. The node tells other new nodes that it is
  * empty, and refuses all other connections. A member that tries to connect shows that the cluster exists, even if the
@@ -50,10 +51,14 @@ final class DiscoveryResponder {
         try {
             Hello hello = HelloCodec.decode(bytes);
             if (hello instanceof Hello.Client client) {
-                return client.discovers() ? Transport.Verdict.client() : Transport.Verdict.refused(PeerText.oneLine(refusal + ": " + reason.get()));
+                return client.discovers()
+                        ? Transport.Verdict.client()
+                        : Transport.Verdict.refused(PeerText.oneLine(refusal + ": " + reason.get()));
             } else if (hello instanceof Hello.Member member && member.group() == group) {
-                String name = BootstrapConfigCodec.decode(member.foundingRecord()).name();
-                if ((name.isEmpty() || name.equals(self.cluster())) && Address.remoteProblem(member.address()).isEmpty()) {
+                String name =
+                        BootstrapConfigCodec.decode(member.foundingRecord()).name();
+                if ((name.isEmpty() || name.equals(self.cluster()))
+                        && Address.remoteProblem(member.address()).isEmpty()) {
                     saw(Address.plain(member.address()));
                 }
             }

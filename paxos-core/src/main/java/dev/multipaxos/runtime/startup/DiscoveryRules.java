@@ -1,26 +1,26 @@
 package dev.multipaxos.runtime.startup;
 
+import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.peer.Address;
-import java.util.ArrayList;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.client.ClientMessage;
-import java.util.Collections;
-import java.util.Comparator;
-import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.Limits;
-import java.util.List;
-import java.util.Map;
-import dev.multipaxos.Member;
-import dev.multipaxos.Membership;
 import dev.multipaxos.wire.PeerText;
-import java.util.TreeMap;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.client.DiscoveryResponse.Empty;
 import dev.multipaxos.wire.client.DiscoveryResponse.Initialized;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Decides from one round of responses whether a node with an empty directory bootstraps, joins or waits. Decision 65
@@ -52,7 +52,8 @@ final class DiscoveryRules {
      * @param listed the configured addresses, normalized and sorted
      * @param round the outcome for every listed address except this node's own, and for any other known members
      */
-    DiscoveryRules(int group, Limits limits, Empty self, List<String> listed, Map<String, DiscoveryRequests.Outcome> round) {
+    DiscoveryRules(
+            int group, Limits limits, Empty self, List<String> listed, Map<String, DiscoveryRequests.Outcome> round) {
         this.group = group;
         this.limits = limits;
         this.self = self;
@@ -67,12 +68,14 @@ final class DiscoveryRules {
         } else if (response.cluster().isEmpty()) {
             problems.add(address + " belongs to a cluster without a name: restart it with cluster(…)");
         } else if (!response.cluster().equals(self.cluster())) {
-            problems.add(address + " belongs to cluster " + PeerText.quoted(response.cluster()) + ", not to " + PeerText.quoted(self.cluster()));
+            problems.add(address + " belongs to cluster " + PeerText.quoted(response.cluster()) + ", not to "
+                    + PeerText.quoted(self.cluster()));
         } else if (response instanceof Initialized node) {
             initialized.put(address, node);
         } else if (response instanceof Empty node && !node.address().equals(address)) {
             alias = node.address().equals(self.address()) ? address : alias;
-            problems.add("the node at " + address + " is configured with the address " + PeerText.quoted(node.address()));
+            problems.add(
+                    "the node at " + address + " is configured with the address " + PeerText.quoted(node.address()));
         } else if (response instanceof Empty node && listed.contains(address)) {
             empty.put(address, node);
         }
@@ -80,14 +83,22 @@ final class DiscoveryRules {
 
     Decision decide() throws WireException {
         if (!alias.isEmpty()) {
-            return new Wait("the node at " + alias + " has this node's own address " + self.address() + ". Give each node its own address, spelled as in the list");
+            return new Wait("the node at " + alias + " has this node's own address " + self.address()
+                    + ". Give each node its own address, spelled as in the list");
         } else if (initialized.isEmpty()) {
             return bootstrapNew();
         }
         Bytes record = initialized.values().iterator().next().view().foundingRecord();
-        if (initialized.values().stream().anyMatch(node -> !node.view().foundingRecord().equals(record))
-                || initialized.values().stream().map(node -> node.view().instanceId()).filter(InstanceId::isKnown).distinct().count() > 1) {
-            return new Wait(initialized.keySet() + " belong to different clusters with the same name. Stop the nodes of the wrong cluster");
+        if (initialized.values().stream()
+                        .anyMatch(node -> !node.view().foundingRecord().equals(record))
+                || initialized.values().stream()
+                                .map(node -> node.view().instanceId())
+                                .filter(InstanceId::isKnown)
+                                .distinct()
+                                .count()
+                        > 1) {
+            return new Wait(initialized.keySet()
+                    + " belong to different clusters with the same name. Stop the nodes of the wrong cluster");
         }
         int founder = unusedFounderId(BootstrapConfigCodec.decode(record));
         return founder == 0 ? join() : new Bootstrap(founder, record, false);
@@ -96,19 +107,26 @@ final class DiscoveryRules {
     private Decision bootstrapNew() {
         empty.forEach((address, node) -> {
             if (!node.settings().equals(self.settings())) {
-                problems.add(address + " is configured with " + PeerText.oneLine(node.settings()) + ", but this node with " + self.settings());
+                problems.add(address + " is configured with " + PeerText.oneLine(node.settings())
+                        + ", but this node with " + self.settings());
             }
         });
         if (!listed.contains(self.address())) {
-            problems.add("this node's address " + self.address() + " is not in the list " + listed + ", so it can only join");
+            problems.add("this node's address " + self.address() + " is not in the list " + listed
+                    + ", so it can only join");
         }
         if (!problems.isEmpty()) {
-            return new Wait("no member was found, and a new cluster is bootstrapped only when every listed address confirms that its directory is empty: " + String.join("; ", problems));
+            return new Wait(
+                    "no member was found, and a new cluster is bootstrapped only when every listed address confirms that its directory is empty: "
+                            + String.join("; ", problems));
         }
         empty.put(self.address(), self);
         List<Member> founders = new ArrayList<>();
         for (Empty node : empty.values()) {
-            founders.add(new Member(node.certifiedNode() == 0 ? founders.size() + 1 : node.certifiedNode(), node.address(), node.zone()));
+            founders.add(new Member(
+                    node.certifiedNode() == 0 ? founders.size() + 1 : node.certifiedNode(),
+                    node.address(),
+                    node.zone()));
         }
         Membership membership = Membership.of(founders);
         problems.addAll(membership.problems());
@@ -118,11 +136,13 @@ final class DiscoveryRules {
         if (!problems.isEmpty()) {
             return new Wait("the listed nodes cannot form a cluster: " + String.join("; ", problems));
         }
-        BootstrapConfig record = BootstrapCheck.record(group, membership, limits).withName(self.cluster());
-        return new Bootstrap(founders.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
+        BootstrapConfig record =
+                BootstrapCheck.record(group, membership, limits).withName(self.cluster());
+        return new Bootstrap(
+                founders.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
     }
 
-    /** {@return this node's id as an initial member, if the responses prove that the id has never voted; otherwise 0} */
+    /** {@return this node's initial id, if the responses prove that the id has never voted; otherwise 0} */
     private int unusedFounderId(BootstrapConfig record) {
         int own = 0;
         boolean hasEmptyFounder = false;
@@ -146,24 +166,34 @@ final class DiscoveryRules {
     }
 
     private Decision join() {
-        Map.Entry<String, Initialized> best = Collections.max(initialized.entrySet(), Map.Entry.comparingByValue(
-                Comparator.<Initialized, Boolean>comparing(node -> node.view().leader() != 0)
+        Map.Entry<String, Initialized> best = Collections.max(
+                initialized.entrySet(),
+                Map.Entry.comparingByValue(Comparator.<Initialized, Boolean>comparing(
+                                node -> node.view().leader() != 0)
                         .thenComparing(node -> node.view().version())
-                        .thenComparing(node -> node.view().leader() == node.view().node())));
+                        .thenComparing(
+                                node -> node.view().leader() == node.view().node())));
         ClientMessage.Description view = best.getValue().view();
         for (Map.Entry<Integer, String> member : view.addresses().entrySet()) {
-            boolean isConnected = member.getKey() == view.node() || best.getValue().connected().contains(member.getKey());
+            boolean isConnected = member.getKey() == view.node()
+                    || best.getValue().connected().contains(member.getKey());
             if (isConnected && Address.plain(member.getValue()).equals(self.address())) {
-                return new Wait("member " + member.getKey() + " has this node's address " + self.address() + " and is still connected. Check that two processes do not use the same address");
+                return new Wait("member " + member.getKey() + " has this node's address " + self.address()
+                        + " and is still connected. Check that two processes do not use the same address");
             }
         }
         if (view.leader() == 0) {
             empty.put(self.address(), self);
             problems.add(0, "the directories at " + empty.keySet() + " are empty");
-            return new Wait("the cluster exists at " + initialized.keySet() + " but has no leader, and joining needs a majority of its members " + view.addresses() + "; "
-                    + String.join("; ", problems) + ". If a majority has lost its data, see docs/guide/replacing-a-node.md");
-        } else if (self.certifiedNode() != 0 && view.register().named().containsAll(self.certifiedNode(), self.certifiedNode())) {
-            return new Wait("this node's certificate names node " + self.certifiedNode() + ", and ids are never reused. Restart the node with a certificate for its machine name or for node " + ClusterJoin.free(view));
+            return new Wait("the cluster exists at " + initialized.keySet()
+                    + " but has no leader, and joining needs a majority of its members " + view.addresses() + "; "
+                    + String.join("; ", problems)
+                    + ". If a majority has lost its data, see docs/guide/replacing-a-node.md");
+        } else if (self.certifiedNode() != 0
+                && view.register().named().containsAll(self.certifiedNode(), self.certifiedNode())) {
+            return new Wait("this node's certificate names node " + self.certifiedNode()
+                    + ", and ids are never reused. Restart the node with a certificate for its machine name or for node "
+                    + ClusterJoin.free(view));
         }
         return new Join(best.getKey(), best.getValue());
     }

@@ -24,7 +24,8 @@ public final class EarlyTransport implements Transport {
      * @param responder handles connections until the node has started; null to refuse them all
      * @throws IOException if {@link Transport#start} fails; the caller then need not close the transport
      */
-    EarlyTransport(Transport transport, String bind, int frameBytesMax, @Nullable DiscoveryResponder responder) throws IOException {
+    EarlyTransport(Transport transport, String bind, int frameBytesMax, @Nullable DiscoveryResponder responder)
+            throws IOException {
         this.transport = transport;
         this.deferredReceiver = new DeferredReceiver(bind, transport, responder);
         this.port = transport.start(bind, frameBytesMax, deferredReceiver);
@@ -33,13 +34,16 @@ public final class EarlyTransport implements Transport {
     @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) {
         synchronized (deferredReceiver) { // Waits for a response in progress, because only one thread may send.
- deferredReceiver.receiver = receiver; }
+            deferredReceiver.receiver = receiver;
+        }
         return port;
     }
 
-    int port() { return port; }
+    int port() {
+        return port;
+    }
 
- @Override
+    @Override
     public void connect(int node, String address) {
         transport.connect(node, address);
     }
@@ -102,12 +106,13 @@ public final class EarlyTransport implements Transport {
     /** Refuses connections until the node has started, and then forwards all events to the node. */
     private static final class DeferredReceiver implements Receiver {
         private final String bind;
- private final Transport transport;
- private final @Nullable DiscoveryResponder responder;
+        private final Transport transport;
+        private final @Nullable DiscoveryResponder responder;
         private volatile @Nullable Receiver receiver;
 
         DeferredReceiver(String bind, Transport transport, @Nullable DiscoveryResponder responder) {
- this.transport = transport; this.responder = responder;
+            this.transport = transport;
+            this.responder = responder;
             this.bind = bind;
         }
 
@@ -122,15 +127,19 @@ public final class EarlyTransport implements Transport {
         @Override
         public Bytes hello(int node) {
             Receiver now = receiver;
-            if (now == null) { return responder == null ? Bytes.EMPTY : responder.hello(); }
- return now.hello(node);
+            if (now == null) {
+                return responder == null ? Bytes.EMPTY : responder.hello();
+            }
+            return now.hello(node);
         }
 
         @Override
         public Verdict onHello(int dialled, String remote, Bytes hello) {
             Receiver now = receiver;
-            if (now == null && responder != null) { return responder.judge(hello); }
- return now == null
+            if (now == null && responder != null) {
+                return responder.judge(hello);
+            }
+            return now == null
                     ? Verdict.refused("the node at " + bind + " is starting; try again")
                     : now.onHello(dialled, remote, hello);
         }
@@ -152,7 +161,10 @@ public final class EarlyTransport implements Transport {
 
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
-            if (receiver != null || !respondEarly(connection)) { receiver().onClient(connection, caller, frame); } }
+            if (receiver != null || !respondEarly(connection)) {
+                receiver().onClient(connection, caller, frame);
+            }
+        }
 
         private synchronized boolean respondEarly(long connection) {
             if (receiver != null || responder == null) {
@@ -173,7 +185,9 @@ public final class EarlyTransport implements Transport {
 
         @Override
         public void onClientClosed(long connection) {
-            if (receiver != null) { receiver().onClientClosed(connection); }
+            if (receiver != null) {
+                receiver().onClientClosed(connection);
+            }
         }
 
         @Override

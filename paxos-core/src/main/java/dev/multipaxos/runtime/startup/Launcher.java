@@ -1,23 +1,24 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.bytes.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import dev.multipaxos.spi.DurableStorage;
-import java.util.function.Function;
-import java.io.IOException;
-import dev.multipaxos.runtime.loop.InterruptFlag;
-import java.util.concurrent.locks.LockSupport;
-import org.slf4j.LoggerFactory;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.wire.stored.ProtocolBuffers;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.ProtocolBuffers;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
 /**
  * Starts a node or host. If it must first find its cluster, a background thread runs the {@link ClusterDiscovery} and
  * then starts the runtime. Thread-safe.
@@ -37,7 +38,8 @@ public final class Launcher<T> {
      * @param abandoned releases the application's resources if {@code start} is never called
      * @param <T> the type of the runtime
      */
-    public record Steps<T>(Function<ClusterDiscovery.Identity, T> start, Consumer<Throwable> failed, Runnable abandoned) {}
+    public record Steps<T>(
+            Function<ClusterDiscovery.Identity, T> start, Consumer<Throwable> failed, Runnable abandoned) {}
 
     private final DeferredRuntime<T> runtime;
     private final @Nullable ClusterDiscovery discovery;
@@ -62,7 +64,8 @@ public final class Launcher<T> {
      *
      * @throws PaxosException.StartFailed if the directory cannot be read or the address cannot be bound
      */
-    public static <T> Launcher<T> start(ClusterDiscovery.Settings settings, DurableStorage storage, Transport transport, Steps<T> steps) {
+    public static <T> Launcher<T> start(
+            ClusterDiscovery.Settings settings, DurableStorage storage, Transport transport, Steps<T> steps) {
         ClusterDiscovery discovery;
         boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
@@ -117,7 +120,8 @@ public final class Launcher<T> {
     }
 
     /** {@return the identity; null if the start was cancelled} */
-    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search) throws WireException {
+    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search)
+            throws WireException {
         long warningNanos = System.nanoTime() + FIRST_WARNING_NANOS;
         while (!isCancelled) {
             long nowNanos = System.nanoTime();
@@ -126,7 +130,8 @@ public final class Launcher<T> {
                 return identity;
             } else if (nowNanos - warningNanos >= 0) {
                 warningNanos = nowNanos + WARNING_INTERVAL_NANOS;
-                LoggerFactory.getLogger(Launcher.class).warn("the {} is waiting for its cluster: {}", kind, search.reason());
+                LoggerFactory.getLogger(Launcher.class)
+                        .warn("the {} is waiting for its cluster: {}", kind, search.reason());
             }
             runtime.expire(nowNanos, this::unavailable);
             LockSupport.parkNanos(POLL_NANOS);
@@ -141,15 +146,23 @@ public final class Launcher<T> {
     /** {@return the exception for a call that cannot wait for the runtime any longer} */
     public PaxosException unavailable() {
         StopReason why = runtime.stopReason();
-        return why != null ? why.exception(false)
-                : new PaxosException.Unavailable("the call was not executed, because this process is waiting for its cluster: " + Objects.requireNonNull(discovery).reason());
+        return why != null
+                ? why.exception(false)
+                : new PaxosException.Unavailable(
+                        "the call was not executed, because this process is waiting for its cluster: "
+                                + Objects.requireNonNull(discovery).reason());
     }
 
     /** {@return the status to report while there is no runtime} */
     public NodeStatus waitingStatus() {
         NodeStatusBuilder status = Objects.requireNonNull(discovery).status();
         StopReason why = runtime.stopReason();
-        return why == null ? status.build() : status.role(NodeStatus.Role.STOPPED).failure(why.cause()).joining("").build();
+        return why == null
+                ? status.build()
+                : status.role(NodeStatus.Role.STOPPED)
+                        .failure(why.cause())
+                        .joining("")
+                        .build();
     }
 
     /** Ends the discovery, waits for a start that is in progress, and closes the runtime if there is one. */

@@ -27,7 +27,8 @@ public record MemberStart(
         String address,
         String zone,
         int priority,
-        boolean forgetsRefusal, String cluster) {
+        boolean forgetsRefusal,
+        String cluster) {
 
     /**
      * Describes the start of a member that has its own address and storage.
@@ -43,7 +44,8 @@ public record MemberStart(
                 settings.address(),
                 settings.zone(),
                 settings.priority(),
-                settings.forgetsRefusal(), join == null ? "" : join.cluster());
+                settings.forgetsRefusal(),
+                join == null ? "" : join.cluster());
     }
 
     /** Describes the start of a member whose bootstrap configuration is derived from a host's catalog. */

@@ -164,7 +164,11 @@ public final class ClientCodec {
         } else if (message instanceof ClientMessage.Query query) {
             return new DecodedHeader(
                     ClientHead.QUERY_FIELD_NUMBER,
-                    (query.isFeed() ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query())) : ClientProto.Query.newBuilder().setBodyBytes(query.query().length())).setId(query.id())
+                    (query.isFeed()
+                                    ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query()))
+                                    : ClientProto.Query.newBuilder()
+                                            .setBodyBytes(query.query().length()))
+                            .setId(query.id())
                             .setLinearizable(query.terms().guarantee() != Guarantee.LOCAL)
                             .setLease(query.terms().guarantee() == Guarantee.LEASE)
                             .setQuorum(query.terms().guarantee() == Guarantee.QUORUM)
@@ -204,9 +208,11 @@ public final class ClientCodec {
     }
 
     private static DecodedHeader ofMembers(ClientMessage message) {
-        if (message instanceof ClientMessage.Discover request) { return DiscoveryFields.of(request);
- } else if (message instanceof ClientMessage.Discovered discovered) { return DiscoveryFields.of(discovered.response());
- } else if (message instanceof ClientMessage.Describe question) {
+        if (message instanceof ClientMessage.Discover request) {
+            return DiscoveryFields.of(request);
+        } else if (message instanceof ClientMessage.Discovered discovered) {
+            return DiscoveryFields.of(discovered.response());
+        } else if (message instanceof ClientMessage.Describe question) {
             return new DecodedHeader(
                     ClientHead.DESCRIBE_FIELD_NUMBER,
                     MembersProto.Describe.newBuilder().setId(question.id()).build());
@@ -257,7 +263,8 @@ public final class ClientCodec {
                                 HeaderFields.notNegative("the minimum slot of a query", query.getAfterSlot()),
                                 HeaderFields.notNegative("the maximum staleness", query.getAgeNanos())),
                         query.getKnown(),
-                        query.hasFeed() ? Bytes.wrap(query.getFeed().toByteArray()) : body.take(query.getBodyBytes()), query.hasFeed());
+                        query.hasFeed() ? Bytes.wrap(query.getFeed().toByteArray()) : body.take(query.getBodyBytes()),
+                        query.hasFeed());
             }
             case ClientHead.RESULTS_FIELD_NUMBER -> {
                 return results(in, body);
@@ -316,8 +323,13 @@ public final class ClientCodec {
         switch (kind) {
             case ClientHead.DESCRIBE_FIELD_NUMBER -> {
                 MembersProto.Describe request = HeaderFields.readMessage(in, DESCRIBE);
- return request.hasDiscover() ? new ClientMessage.Discover(request.getDiscover().getWantsId()) : new ClientMessage.Describe(request.getId()); }
- case ClientHead.DISCOVERED_FIELD_NUMBER -> { return new ClientMessage.Discovered(DiscoveryFields.readResponse(in)); }
+                return request.hasDiscover()
+                        ? new ClientMessage.Discover(request.getDiscover().getWantsId())
+                        : new ClientMessage.Describe(request.getId());
+            }
+            case ClientHead.DISCOVERED_FIELD_NUMBER -> {
+                return new ClientMessage.Discovered(DiscoveryFields.readResponse(in));
+            }
             case ClientHead.DESCRIPTION_FIELD_NUMBER -> {
                 MembersProto.Description answer = HeaderFields.readMessage(in, DESCRIPTION);
                 return new ClientMessage.Description(

@@ -42,7 +42,9 @@ public sealed interface ClientMessage {
      */
     record Query(long id, ReadTerms terms, long known, Bytes query, boolean isFeed) implements ClientMessage {
         /** Creates a query for the state machine. */
-        public Query(long id, ReadTerms terms, long known, Bytes query) { this(id, terms, known, query, false); }
+        public Query(long id, ReadTerms terms, long known, Bytes query) {
+            this(id, terms, known, query, false);
+        }
 
         /** Creates an ordinary read that specifies only a consistency guarantee. */
         public Query(long id, ReadTerms.Guarantee guarantee, Bytes query) {

@@ -1,37 +1,54 @@
 package dev.multipaxos.wire.client;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.proto.ClientProto;
 import com.google.protobuf.CodedInputStream;
-import dev.multipaxos.wire.peer.DecodedHeader;
-import dev.multipaxos.wire.HeaderFields;
-import java.io.IOException;
-import dev.multipaxos.wire.proto.MembersProto;
 import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.peer.DecodedHeader;
+import dev.multipaxos.wire.proto.ClientProto;
+import dev.multipaxos.wire.proto.MembersProto;
+import java.io.IOException;
+
 /** Encodes and decodes the frames with which a node looks for its cluster. */
 final class DiscoveryFields {
-    private static final Parser<MembersProto.Discovered> RESPONSE = HeaderFields.parser(MembersProto.Discovered.parser());
+    private static final Parser<MembersProto.Discovered> RESPONSE =
+            HeaderFields.parser(MembersProto.Discovered.parser());
 
     private DiscoveryFields() {}
 
     static DecodedHeader of(ClientMessage.Discover request) {
-        return new DecodedHeader(ClientProto.ClientHead.DESCRIBE_FIELD_NUMBER,
-                MembersProto.Describe.newBuilder().setId(1).setDiscover(MembersProto.Discover.newBuilder().setWantsId(request.wantsId())).build());
+        return new DecodedHeader(
+                ClientProto.ClientHead.DESCRIBE_FIELD_NUMBER,
+                MembersProto.Describe.newBuilder()
+                        .setId(1)
+                        .setDiscover(MembersProto.Discover.newBuilder().setWantsId(request.wantsId()))
+                        .build());
     }
 
     static DecodedHeader of(DiscoveryResponse response) {
-        MembersProto.Discovered.Builder proto = MembersProto.Discovered.newBuilder().setCluster(response.cluster());
+        MembersProto.Discovered.Builder proto =
+                MembersProto.Discovered.newBuilder().setCluster(response.cluster());
         if (response instanceof DiscoveryResponse.Empty empty) {
-            proto.setAddress(empty.address()).setNode(empty.certifiedNode()).setSettings(empty.settings()).setZone(empty.zone()).setWitness(empty.isWitness());
+            proto.setAddress(empty.address())
+                    .setNode(empty.certifiedNode())
+                    .setSettings(empty.settings())
+                    .setZone(empty.zone())
+                    .setWitness(empty.isWitness());
         } else if (response instanceof DiscoveryResponse.Initialized node) {
             ClientMessage.Description view = node.view();
             proto.setNode(view.node())
                     .setFoundingRecord(ByteString.copyFrom(view.foundingRecord().toArray()))
-                    .setRegister(ByteString.copyFrom(RegisterCodec.encode(view.register()).toArray()))
-                    .setLeader(view.leader()).setInstanceId(view.instanceId()).setVotes(node.votes())
-                    .addAllMet(node.met()).addAllConnected(node.connected()).setAssigned(node.assigned()).setProblem(node.problem());
+                    .setRegister(ByteString.copyFrom(
+                            RegisterCodec.encode(view.register()).toArray()))
+                    .setLeader(view.leader())
+                    .setInstanceId(view.instanceId())
+                    .setVotes(node.votes())
+                    .addAllMet(node.met())
+                    .addAllConnected(node.connected())
+                    .setAssigned(node.assigned())
+                    .setProblem(node.problem());
             view.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
         }
         return new DecodedHeader(ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER, proto.build());
@@ -40,14 +57,30 @@ final class DiscoveryFields {
     static DiscoveryResponse readResponse(CodedInputStream in) throws IOException {
         MembersProto.Discovered proto = HeaderFields.readMessage(in, RESPONSE);
         if (proto.getFoundingRecord().isEmpty()) {
-            return new DiscoveryResponse.Empty(proto.getCluster(), proto.getAddress(),
-                    (int) HeaderFields.notNegative("the certified node id", proto.getNode()), proto.getSettings(), RegisterCodec.zone(proto.getZone()), proto.getWitness());
+            return new DiscoveryResponse.Empty(
+                    proto.getCluster(),
+                    proto.getAddress(),
+                    (int) HeaderFields.notNegative("the certified node id", proto.getNode()),
+                    proto.getSettings(),
+                    RegisterCodec.zone(proto.getZone()),
+                    proto.getWitness());
         }
-        ClientMessage.Description view = new ClientMessage.Description(0,
-                Bytes.wrap(proto.getFoundingRecord().toByteArray()), HeaderFields.node("the responding node", proto.getNode()),
-                RegisterCodec.decode(Bytes.wrap(proto.getRegister().toByteArray())), RegisterCodec.contacts(proto.getContactsList()),
-                (int) HeaderFields.notNegative("the leader's id", proto.getLeader()), proto.getInstanceId(), false);
-        return new DiscoveryResponse.Initialized(proto.getCluster(), view, proto.getVotes(), proto.getMetList(), proto.getConnectedList(),
-                (int) HeaderFields.notNegative("the assigned node id", proto.getAssigned()), proto.getProblem());
+        ClientMessage.Description view = new ClientMessage.Description(
+                0,
+                Bytes.wrap(proto.getFoundingRecord().toByteArray()),
+                HeaderFields.node("the responding node", proto.getNode()),
+                RegisterCodec.decode(Bytes.wrap(proto.getRegister().toByteArray())),
+                RegisterCodec.contacts(proto.getContactsList()),
+                (int) HeaderFields.notNegative("the leader's id", proto.getLeader()),
+                proto.getInstanceId(),
+                false);
+        return new DiscoveryResponse.Initialized(
+                proto.getCluster(),
+                view,
+                proto.getVotes(),
+                proto.getMetList(),
+                proto.getConnectedList(),
+                (int) HeaderFields.notNegative("the assigned node id", proto.getAssigned()),
+                proto.getProblem());
     }
 }

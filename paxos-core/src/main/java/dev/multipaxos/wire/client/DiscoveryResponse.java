@@ -1,6 +1,7 @@
 package dev.multipaxos.wire.client;
 
 import java.util.List;
+
 /** The state that a node reports to another node that is looking for its cluster. */
 public sealed interface DiscoveryResponse {
     /** {@return the name of the responder's cluster; empty if it has none} */
@@ -30,7 +31,14 @@ public sealed interface DiscoveryResponse {
      * @param assigned the node id that the log has assigned to the sender, or 0
      * @param problem why no id was assigned although one was requested; otherwise empty
      */
-    record Initialized(String cluster, ClientMessage.Description view, boolean votes, List<Integer> met, List<Integer> connected, int assigned, String problem)
+    record Initialized(
+            String cluster,
+            ClientMessage.Description view,
+            boolean votes,
+            List<Integer> met,
+            List<Integer> connected,
+            int assigned,
+            String problem)
             implements DiscoveryResponse {
         /** {@return a copy with the outcome of a request for an id} */
         public Initialized withId(int id, String whyNot) {

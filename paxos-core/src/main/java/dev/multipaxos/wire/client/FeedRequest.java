@@ -1,14 +1,13 @@
 package dev.multipaxos.wire.client;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.wire.MetadataUpdate;
-import org.jspecify.annotations.Nullable;
-import com.google.protobuf.Parser;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.proto.MetadataProto;
-
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request to the change feed.
@@ -25,11 +24,17 @@ public record FeedRequest(@Nullable MetadataUpdate update, long slot, int index,
     /** The smallest amount of log that a cursor can be set to retain. */
     public static final long RETAINED_BYTES_MIN = 64 << 10;
 
-    private static final Parser<MetadataProto.FeedRequest> PARSER = HeaderFields.parser(MetadataProto.FeedRequest.parser());
+    private static final Parser<MetadataProto.FeedRequest> PARSER =
+            HeaderFields.parser(MetadataProto.FeedRequest.parser());
 
     public Bytes encode() {
-        MetadataProto.FeedRequest.Builder proto = MetadataProto.FeedRequest.newBuilder().setSlot(slot).setIndex(index).setWaitMillis(waitMillis);
-        return Bytes.wrap((update == null ? proto : proto.setUpdate(update.toProto())).build().toByteArray());
+        MetadataProto.FeedRequest.Builder proto = MetadataProto.FeedRequest.newBuilder()
+                .setSlot(slot)
+                .setIndex(index)
+                .setWaitMillis(waitMillis);
+        return Bytes.wrap((update == null ? proto : proto.setUpdate(update.toProto()))
+                .build()
+                .toByteArray());
     }
 
     public static FeedRequest decode(Bytes bytes) throws WireException {
@@ -40,11 +45,17 @@ public record FeedRequest(@Nullable MetadataUpdate update, long slot, int index,
             throw HeaderFields.invalid("request to the change feed", e);
         }
         MetadataUpdate update = proto.hasUpdate() ? MetadataUpdate.of(proto.getUpdate()) : null;
-        if (update != null && (update.kind() == MetadataUpdate.Kind.ASSIGN_ID || proto.getUpdate().getNameBytes().size() > NAME_BYTES_MAX
-                || (update.kind() == MetadataUpdate.Kind.OPEN_CURSOR && update.number() < RETAINED_BYTES_MIN))) {
+        if (update != null
+                && (update.kind() == MetadataUpdate.Kind.ASSIGN_ID
+                        || proto.getUpdate().getNameBytes().size() > NAME_BYTES_MAX
+                        || (update.kind() == MetadataUpdate.Kind.OPEN_CURSOR
+                                && update.number() < RETAINED_BYTES_MIN))) {
             throw HeaderFields.bad("an invalid update of a cursor");
         }
-        return new FeedRequest(update, HeaderFields.notNegative("a slot", proto.getSlot()), (int) HeaderFields.notNegative("an index", proto.getIndex()),
+        return new FeedRequest(
+                update,
+                HeaderFields.notNegative("a slot", proto.getSlot()),
+                (int) HeaderFields.notNegative("an index", proto.getIndex()),
                 (int) HeaderFields.notNegative("the time to wait", proto.getWaitMillis()));
     }
 }

@@ -1,15 +1,14 @@
 package dev.multipaxos.wire.client;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
-import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.List;
-import com.google.protobuf.Parser;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.stored.StoredCursor;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.wire.proto.MetadataProto;
-
+import dev.multipaxos.wire.stored.StoredCursor;
+import java.util.List;
 
 /**
  * The response to a {@link FeedRequest}.
@@ -21,9 +20,16 @@ import dev.multipaxos.wire.proto.MetadataProto;
  * @param nextIndex the index within that slot
  * @param cursors all cursors; empty in the response to a read
  */
-public record FeedResponse(Outcome outcome, String problem, List<Executed> commands, long nextSlot, int nextIndex, List<StoredCursor> cursors) {
+public record FeedResponse(
+        Outcome outcome,
+        String problem,
+        List<Executed> commands,
+        long nextSlot,
+        int nextIndex,
+        List<StoredCursor> cursors) {
     private static final long MAGIC = 0x5061786f46656564L;
-    private static final Parser<MetadataProto.FeedResponse> PARSER = HeaderFields.parser(MetadataProto.FeedResponse.parser());
+    private static final Parser<MetadataProto.FeedResponse> PARSER =
+            HeaderFields.parser(MetadataProto.FeedResponse.parser());
 
     /** The outcomes of a request. */
     public enum Outcome {
@@ -54,9 +60,19 @@ public record FeedResponse(Outcome outcome, String problem, List<Executed> comma
     }
 
     public Bytes encode() {
-        MetadataProto.FeedResponse.Builder proto = MetadataProto.FeedResponse.newBuilder().setMagic(MAGIC).setStatus(outcome.number).setProblem(problem).setNextSlot(nextSlot).setNextIndex(nextIndex);
-        commands.forEach(command -> proto.addCommands(MetadataProto.FeedCommand.newBuilder().setSlot(command.slot()).setIndex(command.index())
-                .setPayload(UnsafeByteOperations.unsafeWrap(command.payload().array(), command.payload().offset(), command.payload().length()))));
+        MetadataProto.FeedResponse.Builder proto = MetadataProto.FeedResponse.newBuilder()
+                .setMagic(MAGIC)
+                .setStatus(outcome.number)
+                .setProblem(problem)
+                .setNextSlot(nextSlot)
+                .setNextIndex(nextIndex);
+        commands.forEach(command -> proto.addCommands(MetadataProto.FeedCommand.newBuilder()
+                .setSlot(command.slot())
+                .setIndex(command.index())
+                .setPayload(UnsafeByteOperations.unsafeWrap(
+                        command.payload().array(),
+                        command.payload().offset(),
+                        command.payload().length()))));
         cursors.forEach(cursor -> proto.addCursors(cursor.toProto()));
         return Bytes.wrap(proto.build().toByteArray());
     }
@@ -72,9 +88,18 @@ public record FeedResponse(Outcome outcome, String problem, List<Executed> comma
         }
         for (Outcome outcome : Outcome.values()) {
             if (proto.getMagic() == MAGIC && proto.getStatus() == outcome.number) {
-                return new FeedResponse(outcome, PeerText.oneLine(proto.getProblem()),
-                        proto.getCommandsList().stream().map(command -> new Executed(command.getSlot(), command.getIndex(), Bytes.wrap(command.getPayload().toByteArray()))).toList(),
-                        proto.getNextSlot(), proto.getNextIndex(), proto.getCursorsList().stream().map(StoredCursor::of).toList());
+                return new FeedResponse(
+                        outcome,
+                        PeerText.oneLine(proto.getProblem()),
+                        proto.getCommandsList().stream()
+                                .map(command -> new Executed(
+                                        command.getSlot(),
+                                        command.getIndex(),
+                                        Bytes.wrap(command.getPayload().toByteArray())))
+                                .toList(),
+                        proto.getNextSlot(),
+                        proto.getNextIndex(),
+                        proto.getCursorsList().stream().map(StoredCursor::of).toList());
             }
         }
         return failed(Outcome.UNAVAILABLE, unknown);

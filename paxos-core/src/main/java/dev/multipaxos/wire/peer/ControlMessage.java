@@ -68,7 +68,9 @@ public sealed interface ControlMessage {
      */
     record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
         /** Creates a request for the state machine. */
-        public ServiceRequest(long id, Bytes payload) { this(id, payload, false); }
+        public ServiceRequest(long id, Bytes payload) {
+            this(id, payload, false);
+        }
     }
 
     /**
@@ -80,7 +82,9 @@ public sealed interface ControlMessage {
      */
     record ServiceResponse(long id, Status status, Bytes payload, boolean isFeed) implements ControlMessage {
         /** Creates a response of the state machine. */
-        public ServiceResponse(long id, Status status, Bytes payload) { this(id, status, payload, false); }
+        public ServiceResponse(long id, Status status, Bytes payload) {
+            this(id, status, payload, false);
+        }
 
         /** The outcome of a request. */
         public enum Status {

@@ -70,7 +70,8 @@ public final class HelloCodec {
                     .setClient(ClientGreeting.newBuilder()
                             .setCluster(client.cluster())
                             .setGroup(client.group())
-                            .setAcceptsHosts(client.acceptsHosts()).setDiscovers(client.discovers()))
+                            .setAcceptsHosts(client.acceptsHosts())
+                            .setDiscovers(client.discovers()))
                     .build();
         } else if (hello instanceof Hello.Refusal refusal) {
             return Greeting.newBuilder()
@@ -124,7 +125,8 @@ public final class HelloCodec {
                         version,
                         greeting.getClient().getCluster(),
                         HeaderFields.group(greeting.getClient().getGroup()),
-                        greeting.getClient().getAcceptsHosts(), greeting.getClient().getDiscovers());
+                        greeting.getClient().getAcceptsHosts(),
+                        greeting.getClient().getDiscovers());
             case REFUSAL ->
                 new Hello.Refusal(
                         version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));

@@ -24,7 +24,8 @@ final class ServiceFields {
         return new DecodedHeader(
                 PeerHead.SERVICE_REQUEST_FIELD_NUMBER,
                 PeerProto.ServiceRequest.newBuilder()
-                        .setId(request.id()).setFeed(request.isFeed())
+                        .setId(request.id())
+                        .setFeed(request.isFeed())
                         .setBodyBytes(request.payload().length())
                         .build());
     }
@@ -39,7 +40,8 @@ final class ServiceFields {
         return new DecodedHeader(
                 PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
                 PeerProto.ServiceResponse.newBuilder()
-                        .setId(response.id()).setFeed(response.isFeed())
+                        .setId(response.id())
+                        .setFeed(response.isFeed())
                         .setBodyBytes(response.payload().length())
                         .setStatus(status)
                         .build());

@@ -65,7 +65,8 @@ public final class SnapshotCodec {
                     .setWrittenMillis(header.writtenMillis())
                     .setConfigurations(header.configurations())
                     .setSessions(header.sessions())
-                    .setInstanceId(header.instanceId()).setMetadata(wrapped(header.metadata()));
+                    .setInstanceId(header.instanceId())
+                    .setMetadata(wrapped(header.metadata()));
             if (isRaised) {
                 proto.setLevels(header.levels().toProto());
             }
@@ -123,7 +124,8 @@ public final class SnapshotCodec {
                 header.getRegister().isEmpty()
                         ? null
                         : RegisterCodec.decode(Bytes.wrap(header.getRegister().toByteArray())),
-                header.getInstanceId(), Bytes.wrap(header.getMetadata().toByteArray()));
+                header.getInstanceId(),
+                Bytes.wrap(header.getMetadata().toByteArray()));
     }
 
     /**

@@ -35,12 +35,30 @@ public sealed interface SnapshotPart {
             int sessions,
             FeatureLevels levels,
             @Nullable Register register,
-            long instanceId, Bytes metadata) implements SnapshotPart {
+            long instanceId,
+            Bytes metadata)
+            implements SnapshotPart {
         /** Creates a header without metadata. */
-        public Header(long slot, long logTimeMillis, long writtenMillis, int configurations, int sessions, FeatureLevels levels, @Nullable Register register, long instanceId) {
-            this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, instanceId, Bytes.EMPTY);
+        public Header(
+                long slot,
+                long logTimeMillis,
+                long writtenMillis,
+                int configurations,
+                int sessions,
+                FeatureLevels levels,
+                @Nullable Register register,
+                long instanceId) {
+            this(
+                    slot,
+                    logTimeMillis,
+                    writtenMillis,
+                    configurations,
+                    sessions,
+                    levels,
+                    register,
+                    instanceId,
+                    Bytes.EMPTY);
         }
-
 
         /** Creates the header of a snapshot whose instance id is unknown. */
         public Header(

@@ -1,7 +1,6 @@
 package dev.multipaxos.wire.stored;
 
 import com.google.protobuf.ByteString;
-import java.util.List;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
@@ -10,6 +9,7 @@ import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.proto.CommonProto;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,14 +60,18 @@ public record StoreBinding(long storageId, long cluster, long instanceId, long s
 
     /** {@return the value of the store's entry, extended by the encoded {@link StoredMetadata}} */
     public static Bytes withMetadata(Bytes value, Bytes metadata) {
-        CommonProto.StoreEntry entry = CommonProto.StoreEntry.newBuilder().setMetadata(ByteString.copyFrom(metadata.toArray())).build();
+        CommonProto.StoreEntry entry = CommonProto.StoreEntry.newBuilder()
+                .setMetadata(ByteString.copyFrom(metadata.toArray()))
+                .build();
         return HeaderFields.concatenated(List.of(value, Bytes.wrap(entry.toByteArray())));
     }
 
     /** {@return the encoded {@link StoredMetadata} in the value of the store's entry; empty if there is none} */
     public static Bytes metadata(Bytes value) throws WireException {
         try {
-            return Bytes.wrap(PARSER.parseFrom(value.array(), value.offset(), value.length()).getMetadata().toByteArray());
+            return Bytes.wrap(PARSER.parseFrom(value.array(), value.offset(), value.length())
+                    .getMetadata()
+                    .toByteArray());
         } catch (InvalidProtocolBufferException e) {
             throw HeaderFields.invalid("the metadata in a store", e);
         }

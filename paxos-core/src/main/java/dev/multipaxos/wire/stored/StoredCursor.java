@@ -1,9 +1,8 @@
 package dev.multipaxos.wire.stored;
 
+import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
 import java.util.stream.Stream;
-import dev.multipaxos.wire.proto.MetadataProto;
-
 
 /**
  * A named position in the change feed. The members keep their journals from that position on.
@@ -30,13 +29,27 @@ public record StoredCursor(String name, long id, long slot, int index, long reta
 
     /** {@return a copy with another mark} */
     public StoredCursor marked(long at) {
-        return new StoredCursor(name, id, slot, index, retainedBytesMax, Stream.concat(marks.stream().skip(retains() ? 0 : 1), Stream.of(at)).toList());
+        return new StoredCursor(
+                name,
+                id,
+                slot,
+                index,
+                retainedBytesMax,
+                Stream.concat(marks.stream().skip(retains() ? 0 : 1), Stream.of(at))
+                        .toList());
     }
 
     /** {@return a copy at the given position, or this cursor if it is already past that position} */
     public StoredCursor advancedTo(long toSlot, int toIndex) {
-        return toSlot < slot || (toSlot == slot && toIndex <= index) ? this
-                : new StoredCursor(name, id, toSlot, toIndex, retainedBytesMax, marks.stream().filter(mark -> mark >= toSlot).toList());
+        return toSlot < slot || (toSlot == slot && toIndex <= index)
+                ? this
+                : new StoredCursor(
+                        name,
+                        id,
+                        toSlot,
+                        toIndex,
+                        retainedBytesMax,
+                        marks.stream().filter(mark -> mark >= toSlot).toList());
     }
 
     /** {@return a copy with another limit} A new limit counts only the log that is written from now on. */
@@ -45,10 +58,23 @@ public record StoredCursor(String name, long id, long slot, int index, long reta
     }
 
     public MetadataProto.Cursor toProto() {
-        return MetadataProto.Cursor.newBuilder().setName(name).setId(id).setSlot(slot).setIndex(index).setRetainedBytesMax(retainedBytesMax).addAllMarks(marks).build();
+        return MetadataProto.Cursor.newBuilder()
+                .setName(name)
+                .setId(id)
+                .setSlot(slot)
+                .setIndex(index)
+                .setRetainedBytesMax(retainedBytesMax)
+                .addAllMarks(marks)
+                .build();
     }
 
     public static StoredCursor of(MetadataProto.Cursor proto) {
-        return new StoredCursor(proto.getName(), proto.getId(), proto.getSlot(), proto.getIndex(), proto.getRetainedBytesMax(), proto.getMarksList());
+        return new StoredCursor(
+                proto.getName(),
+                proto.getId(),
+                proto.getSlot(),
+                proto.getIndex(),
+                proto.getRetainedBytesMax(),
+                proto.getMarksList());
     }
 }

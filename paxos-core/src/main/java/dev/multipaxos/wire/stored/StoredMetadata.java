@@ -1,13 +1,12 @@
 package dev.multipaxos.wire.stored;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
-import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.List;
-import com.google.protobuf.Parser;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.proto.MetadataProto;
-
+import java.util.List;
 
 /**
  * The library's replicated metadata, as a snapshot or a state machine's own store holds it.
@@ -18,23 +17,34 @@ import dev.multipaxos.wire.proto.MetadataProto;
  * @param skipped the commands that are in the log but were not executed, in log order
  */
 public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long skippedFrom, List<Skipped> skipped) {
-    private static final Parser<MetadataProto.GroupMetadata> PARSER = HeaderFields.parser(MetadataProto.GroupMetadata.parser());
+    private static final Parser<MetadataProto.GroupMetadata> PARSER =
+            HeaderFields.parser(MetadataProto.GroupMetadata.parser());
 
     /** The commands of a slot with the indexes from {@code first} to {@code last}, inclusive. */
     public record Skipped(long slot, int first, int last) {}
 
     public Bytes encode() {
-        MetadataProto.GroupMetadata.Builder proto = MetadataProto.GroupMetadata.newBuilder().setLastNodeId(lastNodeId).setSkippedFrom(skippedFrom);
+        MetadataProto.GroupMetadata.Builder proto = MetadataProto.GroupMetadata.newBuilder()
+                .setLastNodeId(lastNodeId)
+                .setSkippedFrom(skippedFrom);
         cursors.forEach(cursor -> proto.addCursors(cursor.toProto()));
-        skipped.forEach(range -> proto.addSkipped(MetadataProto.Skipped.newBuilder().setSlot(range.slot()).setFirst(range.first()).setLast(range.last())));
+        skipped.forEach(range -> proto.addSkipped(MetadataProto.Skipped.newBuilder()
+                .setSlot(range.slot())
+                .setFirst(range.first())
+                .setLast(range.last())));
         return Bytes.wrap(proto.build().toByteArray());
     }
 
     public static StoredMetadata decode(Bytes bytes) throws WireException {
         try {
             MetadataProto.GroupMetadata proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());
-            return new StoredMetadata(proto.getLastNodeId(), proto.getCursorsList().stream().map(StoredCursor::of).toList(), proto.getSkippedFrom(),
-                    proto.getSkippedList().stream().map(range -> new Skipped(range.getSlot(), range.getFirst(), range.getLast())).toList());
+            return new StoredMetadata(
+                    proto.getLastNodeId(),
+                    proto.getCursorsList().stream().map(StoredCursor::of).toList(),
+                    proto.getSkippedFrom(),
+                    proto.getSkippedList().stream()
+                            .map(range -> new Skipped(range.getSlot(), range.getFirst(), range.getLast()))
+                            .toList());
         } catch (InvalidProtocolBufferException e) {
             throw HeaderFields.invalid("metadata of a group", e);
         }

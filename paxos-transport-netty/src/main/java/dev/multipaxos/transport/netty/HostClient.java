@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty;
 
-import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
@@ -137,7 +137,10 @@ public final class HostClient implements AutoCloseable {
             return calls.watch(query, listener);
         }
 
- @Override public ChangeFeed<C> changeFeed() { return calls.changeFeed(defaultDeadline()); }
+        @Override
+        public ChangeFeed<C> changeFeed() {
+            return calls.changeFeed(defaultDeadline());
+        }
 
         /**
          * Runs a query on the nearest host, with the client's default deadline.

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty;
 
-import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.Limits;
@@ -111,7 +111,10 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         return calls.watch(query, listener);
     }
 
- @Override public ChangeFeed<C> changeFeed() { return calls.changeFeed(defaultDeadline()); }
+    @Override
+    public ChangeFeed<C> changeFeed() {
+        return calls.changeFeed(defaultDeadline());
+    }
 
     /**
      * Returns the interface for changing the cluster's membership, like {@link dev.multipaxos.PaxosNode#members} on a

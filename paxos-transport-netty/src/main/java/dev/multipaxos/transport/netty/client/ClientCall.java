@@ -1,8 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.Consistency;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.session.NumberedCall;
@@ -28,8 +28,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      */
     public record Request(
             @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known, boolean isFeed) {
- static final Request FEED = new Request(Freshness.of(Consistency.LINEARIZABLE), null, false, 0, true);
- private static final Request COMMAND = new Request(null, null, false, 0, false);
+        static final Request FEED = new Request(Freshness.of(Consistency.LINEARIZABLE), null, false, 0, true);
+        private static final Request COMMAND = new Request(null, null, false, 0, false);
 
         public static Request command(@Nullable Bookmark bookmark) {
             return bookmark == null ? COMMAND : new Request(null, bookmark, false, 0, false);
@@ -44,7 +44,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             return new Request(
                     freshness,
                     freshness.bookmark(),
-                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()), known, false);
+                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()),
+                    known,
+                    false);
         }
     }
 
@@ -106,7 +108,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return request.nearest();
     }
 
- boolean isFeed() { return request.isFeed(); }
+    boolean isFeed() {
+        return request.isFeed();
+    }
 
     /** {@return the requirements that a query sends to the given {@linkplain Route#hostedGroup group}} */
     public ReadTerms terms(int hostedGroup) {

@@ -77,7 +77,8 @@ public final class QueryCalls {
                 continue;
             }
             long frame = frames.id();
-            if (!frames.send(link, known(query.terms(link.hostedGroup())), query.known, query.payload, query.isFeed())) {
+            if (!frames.send(
+                    link, known(query.terms(link.hostedGroup())), query.known, query.payload, query.isFeed())) {
                 return;
             }
             waiting.remove();

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
@@ -44,7 +44,8 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
 
     public ChangeFeed<C> changeFeed(Duration deadline) {
         RemoteCalls<Bytes, Bytes> raw = new RemoteCalls<>(thread, group, Codec.bytes(), Codec.bytes());
-        return ChangeFeed.by((request, timeout) -> raw.call(ClientCall.Request.FEED, request, timeout), commands, deadline);
+        return ChangeFeed.by(
+                (request, timeout) -> raw.call(ClientCall.Request.FEED, request, timeout), commands, deadline);
     }
 
     private CompletableFuture<R> call(ClientCall.Request request, C command, Duration deadline) {
