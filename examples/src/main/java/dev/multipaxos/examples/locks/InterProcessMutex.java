@@ -60,7 +60,7 @@ public final class InterProcessMutex {
         return false;
     }
 
-    /** {@return whether the lock is held, as far as this process knows} */
+    /** {@return whether the lock is held, and the cluster has confirmed that within the last 10 s} */
     public boolean isHeld() {
         return place != null && place.isFirst();
     }
@@ -68,12 +68,11 @@ public final class InterProcessMutex {
     /**
      * Returns the fencing token.
      *
-     * @return a number that is higher than the token of every earlier holder, or 0 if this process knows that it has
-     *     lost the lock
+     * @return a number that is higher than the token of every earlier holder, or 0 if {@link #isHeld} is false
      * @throws IllegalStateException if the lock was not acquired
      */
     public long token() {
-        return held().number();
+        return held().token();
     }
 
     /**

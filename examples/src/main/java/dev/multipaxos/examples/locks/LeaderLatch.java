@@ -43,7 +43,7 @@ public final class LeaderLatch implements AutoCloseable {
         }
     }
 
-    /** {@return whether this process is the leader, as far as it knows} */
+    /** {@return whether this process is the leader, and the cluster has confirmed that within the last 10 s} */
     public boolean hasLeadership() {
         return place.isFirst();
     }
@@ -58,10 +58,12 @@ public final class LeaderLatch implements AutoCloseable {
      */
     public boolean await(Duration patience) throws InterruptedException {
         WaitDeadline left = new WaitDeadline(patience);
-        while (!left.await(place.turn(), false)) {
+        while (!left.await(place.turn(), false) || !hasLeadership()) {
             if (left.isOver()) {
                 return false;
             }
+            place.gone().getNow(null); // This throws if the client is closed.
+            Thread.sleep(10); // The place was lost, or the cluster has not confirmed it recently.
         }
         return true;
     }
@@ -73,7 +75,7 @@ public final class LeaderLatch implements AutoCloseable {
      *     itself the leader
      */
     public long token() {
-        return place.number();
+        return place.token();
     }
 
     /** Gives up leadership or leaves the line, without blocking. The client stays open. */

@@ -8,6 +8,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -20,10 +21,18 @@ import org.jspecify.annotations.Nullable;
  * again.
  *
  * <p>Each place and each item has a number, and all these numbers come from one counter. A lock holder's number is
- * therefore higher than that of every earlier holder, and serves as a fencing token.
+ * therefore higher than that of every earlier holder. The fencing token adds log time to that number, so that tokens
+ * also increase after a restore from a backup.
  */
 public final class LockService implements StateMachine<Request, Reply> {
 
+    /** How long a holder trusts a confirmation. This is far less than the session timeout. */
+    static final Duration LEASE = Duration.ofSeconds(10);
+
+    /** The number of a {@code SERVED} query that also asks for a fencing token, which the reply's item contains. */
+    static final long WITH_TOKEN = 1;
+
+    private static final long TOKENS_PER_MILLI = 1_000_000;
     private static final long NO_SESSION = 0;
 
     /**
@@ -35,6 +44,7 @@ public final class LockService implements StateMachine<Request, Reply> {
     private final SortedMap<String, SortedMap<Long, Entry>> entries =
             new TreeMap<>(); // Keyed by name, then number. No inner map is empty.
     private long last; // The highest number assigned so far.
+    private long tokensFromNanos = System.nanoTime(); // Not replicated, so only queries may read it.
 
     @Override
     public Reply apply(Context at, Request request) {
@@ -47,6 +57,16 @@ public final class LockService implements StateMachine<Request, Reply> {
             case RETURN -> replace(request, session, NO_SESSION);
             case SERVED, NEXT -> query(request);
         };
+    }
+
+    @Override
+    public Reply query(Context at, Request request) {
+        Reply reply = query(request);
+        if (request.kind() != Request.Kind.SERVED || request.number() != WITH_TOKEN) {
+            return reply;
+        }
+        long token = at.logTime().toEpochMilli() * TOKENS_PER_MILLI + reply.number();
+        return new Reply(reply.number(), Long.toString(System.nanoTime() - tokensFromNanos < 0 ? 0 : token));
     }
 
     @Override
@@ -150,6 +170,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     @Override
     public void restore(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
+        // The snapshot may be a backup that lacks the current holders, so new holders wait until those leases end.
+        tokensFromNanos = System.nanoTime() + LEASE.plusSeconds(1).toNanos();
         entries.clear();
         last = in.readLong();
         for (int names = in.readInt(); names > 0; names--) {

@@ -1,11 +1,14 @@
 package dev.multipaxos.examples.locks;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
@@ -18,16 +21,15 @@ final class Place implements AutoCloseable {
     /** An effectively infinite timeout. Closing the client ends its pending requests and its session. */
     static final Duration NO_TIMEOUT = Duration.ofDays(365);
 
-    /** How long a place is trusted without confirmation. This is half of the session timeout. */
-    private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(30);
-
     private final PaxosClient<Request, Reply> client;
     private final String name;
     private final CompletableFuture<Long> number;
     private final CompletableFuture<Boolean> turn = new CompletableFuture<>(); // False if the place was lost.
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final Watch watch;
-    private volatile long confirmedNanos = System.nanoTime(); // When the last answered request was sent.
+    private final AtomicBoolean isConfirming = new AtomicBoolean();
+    private volatile long leaseEndNanos = System.nanoTime();
+    private volatile long token; // This is 0 until the place is first in line.
     private volatile boolean left;
 
     /** Joins the line. */
@@ -39,49 +41,60 @@ final class Place implements AutoCloseable {
         this.watch = client.watch(
                 Request.of(Request.Kind.SERVED, name),
                 served -> number.thenAccept(own -> onServed(own, served.number())));
-        number.whenComplete((own, failure) -> {
-            if (failure != null) {
-                fail(failure.getCause() == null ? failure : failure.getCause());
-            } else {
-                confirmLater(own);
-            }
-        });
+        for (CompletableFuture<?> call : List.of(number, watch.ended())) {
+            call.whenComplete((result, failure) -> {
+                if (failure != null) {
+                    fail(failure.getCause() == null ? failure : failure.getCause());
+                }
+            });
+        }
     }
 
-    private void confirmLater(long own) {
-        CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS).execute(() -> confirm(own));
+    private void onServed(long own, long served) {
+        if (served > own) {
+            turn.complete(false);
+            gone.complete(null);
+        } else if (served == own && isConfirming.compareAndSet(false, true)) {
+            confirm(own);
+        }
     }
 
-    /** Extends the lease with a command, or gives up the place if the command fails. */
+    /** Extends the lease. This takes a command, because a query would not extend the session. */
     private void confirm(long own) {
         if (left || gone.isDone()) {
             return;
         }
         long sentNanos = System.nanoTime();
-        Duration rest = Duration.ofNanos(Math.max(1_000_000, confirmedNanos + LEASE_NANOS - sentNanos));
-        client.propose(Request.of(Request.Kind.SERVED, name), rest).whenComplete((served, failure) -> {
-            if (failure == null && hasLease()) {
-                onServed(own, served.number());
-                confirmedNanos = sentNanos;
-                confirmLater(own);
-            } else if (!left) {
-                turn.complete(false);
-                gone.complete(null);
+        client.propose(Request.of(Request.Kind.SERVED, name), LockService.LEASE)
+                .thenCompose(served -> token == 0 ? readToken(own) : CompletableFuture.completedFuture(served))
+                .whenComplete((served, failure) -> {
+                    if (failure == null && served.number() == own && token != 0) {
+                        leaseEndNanos = sentNanos + LockService.LEASE.toNanos();
+                        if (hasLease()) {
+                            turn.complete(true);
+                        }
+                    } else if (failure == null) {
+                        onServed(own, served.number());
+                    }
+                    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run).execute(() -> confirm(own));
+                });
+    }
+
+    private CompletableFuture<Reply> readToken(long own) {
+        Request query = Request.of(Request.Kind.SERVED, name, LockService.WITH_TOKEN);
+        return client.read(Consistency.LINEARIZABLE, query).thenApply(served -> {
+            if (served.item().isEmpty()) {
+                fail(new IllegalStateException("a member runs an earlier LockService: update all members first"));
+                close();
+            } else if (served.number() == own) {
+                token = Long.parseLong(served.item());
             }
+            return served;
         });
     }
 
     private boolean hasLease() {
-        return System.nanoTime() - confirmedNanos < LEASE_NANOS;
-    }
-
-    private void onServed(long own, long served) {
-        if (served >= own) {
-            turn.complete(served == own && hasLease());
-        }
-        if (served > own || (served == own && !hasLease())) {
-            gone.complete(null);
-        }
+        return leaseEndNanos - System.nanoTime() > 0;
     }
 
     private void fail(Throwable failure) {
@@ -108,14 +121,14 @@ final class Place implements AutoCloseable {
         return gone;
     }
 
-    /** {@return whether this place is first in line, as far as the client knows} */
+    /** {@return whether this place is first in line, and the cluster has confirmed that recently} */
     boolean isFirst() {
-        return !turn.isCompletedExceptionally() && turn.getNow(false) && !gone.isDone() && hasLease();
+        return !turn.isCompletedExceptionally() && turn.getNow(false) && !gone.isDone() && !left && hasLease();
     }
 
-    /** {@return this place's number if {@link #isFirst} is true, or 0 otherwise} */
-    long number() {
-        return isFirst() ? number.join() : 0;
+    /** {@return this place's fencing token if {@link #isFirst} is true, or 0 otherwise} */
+    long token() {
+        return isFirst() ? token : 0;
     }
 
     /** Leaves the line. The returned future completes with true if the place still existed. */

@@ -1,0 +1,152 @@
+package dev.multipaxos.locks;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Watch;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One wait for a lock. The waiter repeats its join command until a reply names it as the holder, and removes timed-out
+ * holders in between. A watch only shortens the pauses. Owned by the calling thread.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
+final class Acquisition {
+    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final LockChannel<?, ?> channel;
+    private final LockSession session;
+    private final StartupGuard guard;
+    private final ClaimHandle claim;
+    private final long timeoutNanos;
+    private final long startNanos = System.nanoTime();
+    private final Semaphore wakeUps = new Semaphore(0);
+    private volatile boolean isNext;
+    private @Nullable Watch watch;
+    private boolean hasWarned;
+
+    Acquisition(LockChannel<?, ?> channel, LockSession session, StartupGuard guard, ClaimHandle claim, long timeoutNanos) {
+        this.channel = channel;
+        this.session = session;
+        this.guard = guard;
+        this.claim = claim;
+        this.timeoutNanos = timeoutNanos;
+    }
+
+    /** Acquires the lock. Unless {@code waits} is true, a live holder or any failure ends the attempt. */
+    Optional<FencedLock> run(boolean waits) throws InterruptedException {
+        claim.withdrawn.thenRun(wakeUps::release);
+        FencedLock lock = null;
+        try {
+            lock = contend(waits);
+            return Optional.ofNullable(lock);
+        } catch (TimeoutException e) {
+            return Optional.empty();
+        } finally {
+            if (watch != null) {
+                watch.close();
+            }
+            if (lock == null) {
+                claim.release();
+            }
+        }
+    }
+
+    private @Nullable FencedLock contend(boolean waits) throws InterruptedException, TimeoutException {
+        while (true) {
+            try {
+                long usableNanos = await(guard.endNanos());
+                isNext = false;
+                long sentNanos = session.nowNanos();
+                LockReply holder = await(claim.join());
+                long now = session.nowNanos();
+                if (holder.claim().equals(claim.id)) {
+                    // After a slow reply, too little of the lease is left, so the waiter renews the claim first.
+                    if (now - usableNanos >= 0 && now - sentNanos < session.leaseNanos() / 2) {
+                        return FencedLock.start(session, claim, holder.token(), sentNanos);
+                    } else if (now - usableNanos >= 0) {
+                        warnOnce("the cluster responds too slowly for a sessionTimeout of " + session.timeout());
+                    }
+                    pause(Math.min(usableNanos - now, session.intervalNanos()));
+                } else if (isOther(await(channel.liveHolder(claim.name)))) {
+                    if (!waits) {
+                        return null;
+                    }
+                    watchHolder();
+                    pause(session.intervalNanos());
+                }
+            } catch (ExecutionException e) {
+                Throwable cause = LockChannel.cause(e);
+                if (cause instanceof PaxosException.Overloaded) {
+                    channel.liveHolder(claim.name); // The queue may be full of claims that have timed out.
+                }
+                if (!waits || !LockChannel.isTransient(cause)) {
+                    throw cause instanceof RuntimeException unchecked ? unchecked : new CompletionException(cause);
+                }
+                warnOnce(cause.toString());
+                pause(RETRY_NANOS);
+            }
+        }
+    }
+
+    private boolean isOther(LockReply holder) {
+        return holder.token() != 0 && !holder.claim().equals(claim.id);
+    }
+
+    private void warnOnce(String problem) {
+        if (!hasWarned) {
+            hasWarned = true;
+            LOG.warn("retrying a request for lock '{}': {}", claim.name, problem);
+        }
+    }
+
+    private void watchHolder() {
+        if (watch == null) {
+            watch = channel.watch(claim.name, holder -> {
+                if (!isOther(holder)) {
+                    wakeUp();
+                }
+            });
+            watch.ended().whenComplete((none, failure) -> wakeUp());
+        }
+    }
+
+    private void wakeUp() {
+        isNext = true;
+        wakeUps.release();
+    }
+
+    private <T> T await(CompletableFuture<T> future) throws InterruptedException, TimeoutException, ExecutionException {
+        future.whenComplete((result, failure) -> wakeUps.release());
+        do {
+            sleep(Long.MAX_VALUE);
+        } while (!future.isDone());
+        return future.get();
+    }
+
+    private void pause(long nanos) throws InterruptedException, TimeoutException {
+        long endNanos = System.nanoTime() + nanos;
+        while (!isNext && endNanos - System.nanoTime() > 0) {
+            sleep(endNanos - System.nanoTime());
+        }
+    }
+
+    private void sleep(long nanos) throws InterruptedException, TimeoutException {
+        long leftNanos = timeoutNanos - (System.nanoTime() - startNanos);
+        if (leftNanos <= 0) {
+            throw new TimeoutException();
+        }
+        wakeUps.tryAcquire(Math.min(nanos, leftNanos), TimeUnit.NANOSECONDS);
+        if (claim.withdrawn.isDone()) {
+            throw Locks.closedError();
+        }
+    }
+}

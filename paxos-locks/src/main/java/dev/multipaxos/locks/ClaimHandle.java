@@ -1,0 +1,84 @@
+package dev.multipaxos.locks;
+
+import dev.multipaxos.locks.LockRequest.Kind;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the commands of one claim. The release waits for the previous command, so that it does not overtake the command
+ * that creates the claim. If a command arrives even later, the claim is never renewed and times out. Thread-safe.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
+final class ClaimHandle {
+    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    final UUID id = UUID.randomUUID();
+    final String name;
+    /** Completes when the claim is given up, before the cluster is asked to remove it. */
+    final CompletableFuture<Void> withdrawn = new CompletableFuture<>();
+    /** Completes with whether the cluster has confirmed the removal. */
+    final CompletableFuture<Boolean> removed = new CompletableFuture<>();
+
+    private final LockChannel<?, ?> channel;
+    private final LockSession session;
+    private final String owner;
+    private @Nullable CompletableFuture<?> lastCommand; // Guarded by this.
+
+    ClaimHandle(LockChannel<?, ?> channel, LockSession session, String name, String owner) {
+        this.channel = channel;
+        this.session = session;
+        this.name = name;
+        this.owner = owner;
+    }
+
+    CompletableFuture<LockReply> join() {
+        return send(new LockRequest(Kind.JOIN, name, id, session.timeout().toMillis(), owner));
+    }
+
+    CompletableFuture<LockReply> renew() {
+        return send(LockRequest.of(Kind.RENEW, name, id));
+    }
+
+    private synchronized CompletableFuture<LockReply> send(LockRequest command) {
+        if (withdrawn.isDone()) {
+            return CompletableFuture.failedFuture(Locks.closedError());
+        }
+        CompletableFuture<LockReply> reply = channel.propose(command);
+        lastCommand = reply;
+        return reply;
+    }
+
+    void release() {
+        if (withdrawn.complete(null)) {
+            long startNanos = session.nowNanos();
+            CompletableFuture<?> previous = lastCommand();
+            if (previous == null) {
+                removed.complete(true); // A state machine without locks must not receive a lock command.
+            } else {
+                previous.whenComplete((reply, failure) -> sendRelease(startNanos));
+            }
+        }
+    }
+
+    private synchronized @Nullable CompletableFuture<?> lastCommand() {
+        return lastCommand;
+    }
+
+    private void sendRelease(long startNanos) {
+        channel.propose(LockRequest.of(Kind.RELEASE, name, id)).whenComplete((reply, failure) -> {
+            if (failure == null) {
+                removed.complete(true);
+            } else if (LockChannel.isTransient(failure) && session.nowNanos() - startNanos < session.timeout().toNanos()) {
+                session.schedule(RETRY_NANOS, () -> sendRelease(startNanos));
+            } else {
+                LOG.warn("could not release lock '{}', which will time out instead: {}", name, LockChannel.cause(failure).toString());
+                removed.complete(false);
+            }
+        });
+    }
+}

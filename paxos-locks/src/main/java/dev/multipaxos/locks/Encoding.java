@@ -1,0 +1,89 @@
+package dev.multipaxos.locks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** Writes and reads the fields of requests, replies and stored records. All numbers are big-endian. */
+final class Encoding {
+    static final int TEXT_BYTES_MAX = 255;
+    static final byte FORMAT = 1;
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+    /** Starts a message with its format version. */
+    Encoding() {
+        out.write(FORMAT);
+    }
+
+    Encoding putByte(int value) {
+        out.write(value);
+        return this;
+    }
+
+    Encoding putLong(long value) {
+        out.writeBytes(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+        return this;
+    }
+
+    Encoding putId(UUID id) {
+        return putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+    }
+
+    Encoding putText(String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        out.write(bytes.length);
+        out.writeBytes(bytes);
+        return this;
+    }
+
+    byte[] toArray() {
+        return out.toByteArray();
+    }
+
+    /** Reads a whole message, and throws {@link IllegalArgumentException} if the message is malformed. */
+    static <T> T decode(byte[] bytes, Function<ByteBuffer, T> fields) {
+        try {
+            ByteBuffer in = ByteBuffer.wrap(bytes);
+            if (in.get() != FORMAT) {
+                throw new IllegalArgumentException("the lock message has the unknown format " + bytes[0]);
+            }
+            T message = fields.apply(in);
+            if (in.hasRemaining()) {
+                throw new IllegalArgumentException("the lock message has trailing bytes");
+            }
+            return message;
+        } catch (BufferUnderflowException e) {
+            throw new IllegalArgumentException("the lock message is truncated", e);
+        }
+    }
+
+    static UUID getId(ByteBuffer in) {
+        return new UUID(in.getLong(), in.getLong());
+    }
+
+    static String getText(ByteBuffer in) {
+        byte[] bytes = new byte[Byte.toUnsignedInt(in.get())];
+        in.get(bytes);
+        String text = new String(bytes, UTF_8);
+        if (!Arrays.equals(bytes, text.getBytes(UTF_8))) {
+            throw new IllegalArgumentException("the lock message contains invalid UTF-8");
+        }
+        return text;
+    }
+
+    static String checkText(String setting, String text) {
+        int length = Objects.requireNonNull(text, setting).getBytes(UTF_8).length;
+        if (length == 0 || length > TEXT_BYTES_MAX || !UTF_8.newEncoder().canEncode(text)) {
+            throw new IllegalArgumentException(
+                    setting + " must be 1 to " + TEXT_BYTES_MAX + " bytes of valid UTF-8, but has " + length + " bytes");
+        }
+        return text;
+    }
+}

@@ -1,0 +1,59 @@
+package dev.multipaxos.locks;
+
+import java.util.List;
+import java.util.UUID;
+
+/** A command or query. A claim is one caller's place in the queue of a lock. The kind defines {@code number}. */
+record LockRequest(Kind kind, String name, UUID claim, long number, String owner) {
+    static final UUID NO_CLAIM = new UUID(0, 0);
+
+    /** The operations. Their positions are stored in the log, so new ones go at the end. */
+    enum Kind {
+        /** Renews the claim, or appends it to the queue. The number is the timeout in milliseconds. */
+        JOIN,
+        /** Renews the claim if it exists. */
+        RENEW,
+        /** Removes the claim. */
+        RELEASE,
+        /** Removes the claim if its version still equals the number. */
+        EXPIRE,
+        /** Makes all later tokens higher than the number. */
+        RAISE,
+        /** Queries the holder. */
+        HOLDER,
+        /** Queries the holder. If its timeout has passed, the reply's number is the version of its claim. */
+        INSPECT,
+        /** Inspects the lock whose index is the number modulo the count of locks. */
+        SAMPLE,
+        /** Queries for how many nanoseconds the replica has been running. */
+        UPTIME
+    }
+
+    private static final List<Kind> KINDS = List.of(Kind.values());
+
+    static LockRequest of(Kind kind, String name) {
+        return of(kind, name, NO_CLAIM);
+    }
+
+    static LockRequest of(Kind kind, String name, UUID claim) {
+        return new LockRequest(kind, name, claim, 0, "");
+    }
+
+    static LockRequest of(Kind kind, long number) {
+        return new LockRequest(kind, "", NO_CLAIM, number, "");
+    }
+
+    byte[] encode() {
+        return new Encoding().putByte(KINDS.indexOf(kind)).putText(name).putId(claim).putLong(number).putText(owner).toArray();
+    }
+
+    static LockRequest decode(byte[] bytes) {
+        return Encoding.decode(bytes, in -> {
+            int kind = Byte.toUnsignedInt(in.get());
+            if (kind >= KINDS.size()) {
+                throw new IllegalArgumentException("the lock request has the unknown kind " + kind);
+            }
+            return new LockRequest(KINDS.get(kind), Encoding.getText(in), Encoding.getId(in), in.getLong(), Encoding.getText(in));
+        });
+    }
+}

@@ -1,0 +1,316 @@
+package dev.multipaxos.locks;
+
+import dev.multipaxos.GroupHandle;
+import dev.multipaxos.LocalGroup;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.RemoteGroup;
+import dev.multipaxos.Watch;
+import dev.multipaxos.locks.LockRequest.Kind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Acquires distributed locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
+ * fair and not reentrant. A lock's name has 1 to 255 bytes of UTF-8. See {@code docs/guide/locks.md}.
+ *
+ * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the handle. They throw
+ * {@link IllegalStateException} if this instance is closed, and {@link PaxosException} if a retry cannot help.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
+public final class Locks implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final long CLOSE_SECONDS = 5;
+
+    private final LockChannel<?, ?> channel;
+    private final LockSession session;
+    private final StartupGuard guard;
+    private final String owner;
+    private final Set<ClaimHandle> claims = ConcurrentHashMap.newKeySet();
+    private final Set<LeaderElection> elections = ConcurrentHashMap.newKeySet();
+    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+    private final Object monitor = new Object(); // Guards additions to the sets, and the following fields.
+    private boolean closed;
+    private long sweepNanos;
+
+    private Locks(Builder settings) {
+        channel = settings.channel;
+        owner = settings.owner;
+        session = new LockSession(settings.clock, settings.sessionTimeout);
+        guard = new StartupGuard(channel, session, Objects.requireNonNullElse(settings.startupDelay, settings.sessionTimeout));
+        sweepNanos = session.nowNanos();
+    }
+
+    /**
+     * Configures locks on a group that runs {@link LockStateMachine}.
+     *
+     * @param group a {@link LocalGroup} or a {@link RemoteGroup}
+     * @return the builder
+     */
+    public static Builder builder(GroupHandle<byte[], byte[]> group) {
+        return builder(group, request -> request, reply -> reply);
+    }
+
+    /**
+     * Configures locks on a group whose state machine contains a {@link LockStateMachine} or a {@link LockTable}.
+     *
+     * @param group a {@link LocalGroup} or a {@link RemoteGroup}
+     * @param wrap puts a lock request into a command or query of the application
+     * @param unwrap extracts the lock reply from the result
+     * @param <C> the type of commands and queries
+     * @param <R> the type of results
+     * @return the builder
+     */
+    public static <C, R> Builder builder(GroupHandle<C, R> group, Function<byte[], ? extends C> wrap, Function<? super R, byte[]> unwrap) {
+        return new Builder(new LockChannel<>(group, wrap, unwrap));
+    }
+
+    /**
+     * Waits for a lock without a time limit, also through outages of the cluster.
+     *
+     * @param name the lock's name
+     * @return the lock
+     * @throws InterruptedException if the thread is interrupted; the caller leaves the queue
+     */
+    public FencedLock acquire(String name) throws InterruptedException {
+        return acquisition(name, Long.MAX_VALUE).run(true).orElseThrow();
+    }
+
+    /**
+     * Waits for a lock for a limited time.
+     *
+     * @param name the lock's name
+     * @param timeout a positive limit, which includes the requests to the cluster and the startup delay
+     * @return the lock, or empty if the time has passed; the caller then leaves the queue
+     * @throws InterruptedException if the thread is interrupted; the caller leaves the queue
+     */
+    public Optional<FencedLock> tryAcquire(String name, Duration timeout) throws InterruptedException {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("timeout must be positive, but is " + timeout + ": use tryAcquire(name) to avoid waiting");
+        }
+        return acquisition(name, TimeUnit.NANOSECONDS.convert(timeout)).run(true);
+    }
+
+    /**
+     * Acquires a lock if it is free. This method waits only for the cluster's responses and the startup delay.
+     *
+     * @param name the lock's name
+     * @return the lock, or empty if it has another holder
+     * @throws PaxosException if a request fails or exceeds the handle's default deadline
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public Optional<FencedLock> tryAcquire(String name) throws InterruptedException {
+        return acquisition(name, Long.MAX_VALUE).run(false);
+    }
+
+    private Acquisition acquisition(String name, long timeoutNanos) {
+        synchronized (monitor) {
+            check(name);
+            ClaimHandle claim = new ClaimHandle(channel, session, name, owner);
+            claims.add(claim);
+            claim.removed.thenRun(() -> claims.remove(claim));
+            if (session.nowNanos() - sweepNanos >= 0) {
+                sweepNanos = session.nowNanos() + session.timeout().toNanos();
+                channel.sweep();
+            }
+            return new Acquisition(channel, session, guard, claim, timeoutNanos);
+        }
+    }
+
+    /**
+     * Joins an election without blocking. The leader is the holder of the lock with the same name.
+     *
+     * @param name the election's name
+     * @param task runs on a daemon thread of the election each time this candidate becomes the leader
+     * @return the candidate
+     */
+    public LeaderElection elect(String name, LeaderElection.Task task) {
+        synchronized (monitor) {
+            check(name);
+            LeaderElection election = new LeaderElection(this, name, Objects.requireNonNull(task, "task"));
+            elections.add(election);
+            election.ended().whenComplete((none, failure) -> elections.remove(election));
+            election.start();
+            return election;
+        }
+    }
+
+    /**
+     * Reads the current holder or leader with a linearizable read. A holder that has timed out is removed first.
+     *
+     * @param name the name of the lock or election
+     * @return the holder, or empty if the lock is free. The future fails like a call of the handle
+     */
+    public CompletableFuture<Optional<LockHolder>> holder(String name) {
+        check(name);
+        return channel.liveHolder(name).thenApply(LockReply::holder);
+    }
+
+    /**
+     * Reports the current holder or leader, and each change. Intermediate holders may be skipped.
+     *
+     * @param name the name of the lock or election
+     * @param listener receives the holder, or empty if the lock is free. It runs like any watch listener of the handle
+     * @return the watch, which also ends when this instance is closed
+     */
+    public Watch observe(String name, Consumer<? super Optional<LockHolder>> listener) {
+        Objects.requireNonNull(listener, "listener");
+        synchronized (monitor) {
+            check(name);
+            Watch watch = channel.watch(name, reply -> listener.accept(reply.holder()));
+            watches.add(watch);
+            watch.ended().whenComplete((none, failure) -> watches.remove(watch));
+            expireHolders(name, watch);
+            return watch;
+        }
+    }
+
+    private void expireHolders(String name, Watch watch) {
+        if (watches.contains(watch)) {
+            channel.liveHolder(name).whenComplete((holder, failure) -> session.schedule(session.intervalNanos(), () -> expireHolders(name, watch)));
+        }
+    }
+
+    /**
+     * Makes the tokens of all later holders higher than a number. Use this method when you migrate from another lock
+     * service, or after you restore a cluster whose clock was ahead.
+     *
+     * @param floor the highest token that any resource has seen, at most 2<sup>62</sup>
+     * @return a future that completes when the floor is in effect. It is safe to repeat a failed call
+     */
+    public CompletableFuture<Void> raiseTokens(long floor) {
+        if (floor > LockTable.FLOOR_MAX) {
+            throw new IllegalArgumentException("floor must be at most " + LockTable.FLOOR_MAX + ", but is " + floor);
+        }
+        return guard.endNanos().thenCompose(end -> channel.propose(LockRequest.of(Kind.RAISE, floor))).thenAccept(reply -> {});
+    }
+
+    /**
+     * Ends all elections, watches and waits, and releases all locks. This method waits up to 5 s for the tasks of
+     * leaders to return, and then up to 5 s for the cluster. It does not close the handle.
+     */
+    @Override
+    public void close() {
+        boolean wasInterrupted;
+        synchronized (monitor) {
+            if (closed) {
+                return;
+            }
+            closed = true;
+            elections.forEach(LeaderElection::close);
+            wasInterrupted = Thread.interrupted();
+        }
+        watches.forEach(Watch::close);
+        awaitAll("the tasks of leaders", elections.stream().filter(each -> !each.isCurrentThread()).map(LeaderElection::ended).toList());
+        claims.forEach(ClaimHandle::release);
+        awaitAll("releases", claims.stream().map(claim -> claim.removed).toList());
+        session.close();
+        claims.forEach(claim -> claim.removed.complete(false));
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void awaitAll(String subject, List<? extends CompletableFuture<?>> futures) {
+        try {
+            CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new)).get(CLOSE_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.warn("closing the locks without waiting longer for {}: {}", subject, e.toString());
+        }
+    }
+
+    private void check(String name) {
+        Encoding.checkText("the lock's name", name);
+        synchronized (monitor) {
+            if (closed) {
+                throw closedError();
+            }
+        }
+    }
+
+    static IllegalStateException closedError() {
+        return new IllegalStateException("this Locks instance is closed");
+    }
+
+    /** The settings of a {@link Locks} instance. An invalid value throws {@link IllegalArgumentException}. */
+    public static final class Builder {
+        private final LockChannel<?, ?> channel;
+        private Duration sessionTimeout = Duration.ofSeconds(10);
+        private @Nullable Duration startupDelay;
+        private String owner = "pid " + ProcessHandle.current().pid();
+        private LongSupplier clock = System::nanoTime;
+
+        private Builder(LockChannel<?, ?> channel) {
+            this.channel = channel;
+        }
+
+        /**
+         * Sets how long a silent holder or waiter blocks the others. A holder considers its lock lost after three
+         * quarters of this time. Each holder and waiter sends eight commands per timeout.
+         *
+         * @param sessionTimeout from 2 s to 10 minutes; 10 s by default
+         * @return this builder
+         */
+        public Builder sessionTimeout(Duration sessionTimeout) {
+            this.sessionTimeout = checkRange("sessionTimeout", sessionTimeout, LockTable.TIMEOUT_MIN);
+            return this;
+        }
+
+        /**
+         * Sets how long a replica must have been running before this instance acquires its first lock. After a restore
+         * from a backup, this delay lets the holders of the old cluster notice their loss.
+         *
+         * @param startupDelay the longest session timeout of any client, up to 10 minutes; by default this instance's
+         *     session timeout. Zero suits tests
+         * @return this builder
+         */
+        public Builder startupDelay(Duration startupDelay) {
+            this.startupDelay = checkRange("startupDelay", startupDelay, Duration.ZERO);
+            return this;
+        }
+
+        /**
+         * Sets the text that observers see, such as this process's address. It need not be unique.
+         *
+         * @param owner 1 to 255 bytes of UTF-8; by default the process id
+         * @return this builder
+         */
+        public Builder owner(String owner) {
+            this.owner = Encoding.checkText("owner", owner);
+            return this;
+        }
+
+        Builder clock(LongSupplier clock) {
+            this.clock = clock;
+            return this;
+        }
+
+        /** {@return the new instance} This method does not contact the cluster. */
+        public Locks start() {
+            return new Locks(this);
+        }
+
+        private static Duration checkRange(String setting, Duration value, Duration min) {
+            if (value.compareTo(min) < 0 || value.compareTo(LockTable.TIMEOUT_MAX) > 0) {
+                throw new IllegalArgumentException(setting + " must be between " + min.toSeconds() + " s and "
+                        + LockTable.TIMEOUT_MAX.toSeconds() + " s, but is " + value);
+            }
+            return value;
+        }
+    }
+}

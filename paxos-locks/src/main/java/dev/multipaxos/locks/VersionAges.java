@@ -1,0 +1,52 @@
+package dev.multipaxos.locks;
+
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Measures on a replica's monotonic clock how long ago each version was assigned. An age may be too low, but is never
+ * too high. The ages are not replicated, and only queries use them. Thread-safe.
+ */
+final class VersionAges {
+    private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final LongSupplier clock;
+    private final long startNanos;
+    // Each entry states that all versions up to its key existed at its time.
+    private final NavigableMap<Long, Long> seenNanos = new TreeMap<>();
+
+    VersionAges(LongSupplier clock) {
+        this.clock = clock;
+        this.startNanos = clock.getAsLong();
+    }
+
+    long uptimeNanos() {
+        return clock.getAsLong() - startNanos;
+    }
+
+    synchronized void assigned(long version) {
+        seenNanos.tailMap(version, true).clear(); // The application may have rolled back an earlier command.
+        long now = clock.getAsLong();
+        if (seenNanos.size() > 1 && now - seenNanos.lowerEntry(seenNanos.lastKey()).getValue() < RESOLUTION_NANOS) {
+            seenNanos.pollLastEntry();
+        }
+        seenNanos.put(version, now);
+        while (seenNanos.size() > 1
+                && now - seenNanos.higherEntry(seenNanos.firstKey()).getValue() > LockTable.TIMEOUT_MAX.toNanos()) {
+            seenNanos.pollFirstEntry();
+        }
+    }
+
+    /** {@return the age of a version} A version from a snapshot or an earlier run ages from its first use. */
+    synchronized long ageNanos(long version, long latestVersion) {
+        Map.Entry<Long, Long> seen = seenNanos.ceilingEntry(version);
+        if (seen == null) {
+            assigned(latestVersion);
+            return 0;
+        }
+        return clock.getAsLong() - seen.getValue();
+    }
+}
