@@ -33,7 +33,8 @@ final class Acquisition {
     private @Nullable Watch watch;
     private boolean hasWarned;
 
-    Acquisition(LockChannel<?, ?> channel, LockSession session, StartupGuard guard, ClaimHandle claim, long timeoutNanos) {
+    Acquisition(
+            LockChannel<?, ?> channel, LockSession session, StartupGuard guard, ClaimHandle claim, long timeoutNanos) {
         this.channel = channel;
         this.session = session;
         this.guard = guard;

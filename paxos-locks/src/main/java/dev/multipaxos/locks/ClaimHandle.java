@@ -73,10 +73,14 @@ final class ClaimHandle {
         channel.propose(LockRequest.of(Kind.RELEASE, name, id)).whenComplete((reply, failure) -> {
             if (failure == null) {
                 removed.complete(true);
-            } else if (LockChannel.isTransient(failure) && session.nowNanos() - startNanos < session.timeout().toNanos()) {
+            } else if (LockChannel.isTransient(failure)
+                    && session.nowNanos() - startNanos < session.timeout().toNanos()) {
                 session.schedule(RETRY_NANOS, () -> sendRelease(startNanos));
             } else {
-                LOG.warn("could not release lock '{}', which will time out instead: {}", name, LockChannel.cause(failure).toString());
+                LOG.warn(
+                        "could not release lock '{}', which will time out instead: {}",
+                        name,
+                        LockChannel.cause(failure).toString());
                 removed.complete(false);
             }
         });

@@ -81,8 +81,8 @@ final class Encoding {
     static String checkText(String setting, String text) {
         int length = Objects.requireNonNull(text, setting).getBytes(UTF_8).length;
         if (length == 0 || length > TEXT_BYTES_MAX || !UTF_8.newEncoder().canEncode(text)) {
-            throw new IllegalArgumentException(
-                    setting + " must be 1 to " + TEXT_BYTES_MAX + " bytes of valid UTF-8, but has " + length + " bytes");
+            throw new IllegalArgumentException(setting + " must be 1 to " + TEXT_BYTES_MAX
+                    + " bytes of valid UTF-8, but has " + length + " bytes");
         }
         return text;
     }

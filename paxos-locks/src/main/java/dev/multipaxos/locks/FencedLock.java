@@ -54,7 +54,7 @@ public final class FencedLock implements AutoCloseable {
 
     /**
      * {@return whether the lock is still held} The result becomes false before another caller can acquire the lock, and
-     * then stays false. Each call reads the monotonic clock, so the result is also correct after a pause of the process.
+     * then stays false. Each call reads the monotonic clock, so this also holds after a process pause.
      */
     public boolean isHeld() {
         synchronized (monitor) {
@@ -133,9 +133,10 @@ public final class FencedLock implements AutoCloseable {
     private void lose(String reason) {
         if (end()) {
             LockSession.daemon("paxos-locks-lost", () -> {
-                LOG.warn("lost lock '{}' with token {}: {}", claim.name, token, reason);
-                lost.complete(reason);
-            }).start();
+                        LOG.warn("lost lock '{}' with token {}: {}", claim.name, token, reason);
+                        lost.complete(reason);
+                    })
+                    .start();
         }
     }
 

@@ -43,17 +43,23 @@ final class LockChannel<C, R> {
     }
 
     CompletableFuture<LockReply> read(LockRequest request) {
-        return send(request, query -> group instanceof RemoteGroup<C, R> remote
-                ? remote.read(Consistency.LINEARIZABLE, query)
-                : ((LocalGroup<C, R>) group).reader(Object.class)
-                        .readAt(Freshness.of(Consistency.LINEARIZABLE), (machine, at) -> query(machine, at, query)));
+        return send(
+                request,
+                query -> group instanceof RemoteGroup<C, R> remote
+                        ? remote.read(Consistency.LINEARIZABLE, query)
+                        : ((LocalGroup<C, R>) group)
+                                .reader(Object.class)
+                                .readAt(
+                                        Freshness.of(Consistency.LINEARIZABLE),
+                                        (machine, at) -> query(machine, at, query)));
     }
 
     Watch watch(String name, Consumer<LockReply> listener) {
         C query = wrap.apply(LockRequest.of(Kind.HOLDER, name).encode());
         return group instanceof RemoteGroup<C, R> remote
                 ? remote.watch(query, result -> listener.accept(decode(result)))
-                : ((LocalGroup<C, R>) group).reader(Object.class)
+                : ((LocalGroup<C, R>) group)
+                        .reader(Object.class)
                         .watch(machine -> decode(query(machine, NO_POSITION, query)), listener);
     }
 
@@ -109,8 +115,10 @@ final class LockChannel<C, R> {
         try {
             reply = LockReply.decode(unwrap.apply(result));
         } catch (RuntimeException e) {
-            throw new IllegalStateException("the result is not a lock reply: check that the state machine passes lock"
-                    + " requests to a LockStateMachine or a LockTable, in both apply and query", e);
+            throw new IllegalStateException(
+                    "the result is not a lock reply: check that the state machine passes lock"
+                            + " requests to a LockStateMachine or a LockTable, in both apply and query",
+                    e);
         }
         return reply.checked();
     }

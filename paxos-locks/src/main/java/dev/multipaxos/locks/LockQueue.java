@@ -34,7 +34,10 @@ final class LockQueue {
     byte[] encode() {
         Encoding out = new Encoding().putLong(index).putLong(token);
         for (Claim claim : claims) {
-            out.putId(claim.id()).putText(claim.owner()).putLong(claim.timeoutMillis()).putLong(claim.version());
+            out.putId(claim.id())
+                    .putText(claim.owner())
+                    .putLong(claim.timeoutMillis())
+                    .putLong(claim.version());
         }
         return out.toArray();
     }

@@ -32,10 +32,19 @@ record LockReply(String name, UUID claim, String owner, long token, long number)
     }
 
     byte[] encode() {
-        return new Encoding().putText(name).putId(claim).putText(owner).putLong(token).putLong(number).toArray();
+        return new Encoding()
+                .putText(name)
+                .putId(claim)
+                .putText(owner)
+                .putLong(token)
+                .putLong(number)
+                .toArray();
     }
 
     static LockReply decode(byte[] bytes) {
-        return Encoding.decode(bytes, in -> new LockReply(Encoding.getText(in), Encoding.getId(in), Encoding.getText(in), in.getLong(), in.getLong()));
+        return Encoding.decode(
+                bytes,
+                in -> new LockReply(
+                        Encoding.getText(in), Encoding.getId(in), Encoding.getText(in), in.getLong(), in.getLong()));
     }
 }

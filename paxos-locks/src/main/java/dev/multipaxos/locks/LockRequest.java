@@ -44,7 +44,13 @@ record LockRequest(Kind kind, String name, UUID claim, long number, String owner
     }
 
     byte[] encode() {
-        return new Encoding().putByte(KINDS.indexOf(kind)).putText(name).putId(claim).putLong(number).putText(owner).toArray();
+        return new Encoding()
+                .putByte(KINDS.indexOf(kind))
+                .putText(name)
+                .putId(claim)
+                .putLong(number)
+                .putText(owner)
+                .toArray();
     }
 
     static LockRequest decode(byte[] bytes) {
@@ -53,7 +59,8 @@ record LockRequest(Kind kind, String name, UUID claim, long number, String owner
             if (kind >= KINDS.size()) {
                 throw new IllegalArgumentException("the lock request has the unknown kind " + kind);
             }
-            return new LockRequest(KINDS.get(kind), Encoding.getText(in), Encoding.getId(in), in.getLong(), Encoding.getText(in));
+            return new LockRequest(
+                    KINDS.get(kind), Encoding.getText(in), Encoding.getId(in), in.getLong(), Encoding.getText(in));
         });
     }
 }

@@ -58,7 +58,12 @@ public final class LockTable {
      * @param delete deletes a key in that transaction
      * @return the bytes to return to {@link Locks}
      */
-    public byte[] apply(StateMachine.Context at, byte[] command, Lookup get, BiConsumer<byte[], byte[]> put, Consumer<byte[]> delete) {
+    public byte[] apply(
+            StateMachine.Context at,
+            byte[] command,
+            Lookup get,
+            BiConsumer<byte[], byte[]> put,
+            Consumer<byte[]> delete) {
         LockRequest request = parse(command);
         if (request == null || !isValidCommand(request)) {
             return LockReply.of(LockReply.INVALID).encode();
@@ -72,7 +77,8 @@ public final class LockTable {
         long version = Math.max(records.version() + 1, at.logTime().toEpochMilli() * VERSIONS_PER_MILLI);
         LockQueue queue = records.queue(request.name());
         if (!change(queue, request, version)) {
-            return queue.reply(request.kind() == Kind.JOIN ? LockReply.QUEUE_FULL : 0).encode();
+            return queue.reply(request.kind() == Kind.JOIN ? LockReply.QUEUE_FULL : 0)
+                    .encode();
         }
         records.save(queue, put, delete);
         records.saveVersion(version, put);
@@ -101,7 +107,8 @@ public final class LockTable {
         } else {
             LockQueue.Claim claim = queue.claims.get(position);
             if (request.kind() == Kind.JOIN || request.kind() == Kind.RENEW) {
-                queue.claims.set(position, new LockQueue.Claim(claim.id(), claim.owner(), claim.timeoutMillis(), version));
+                queue.claims.set(
+                        position, new LockQueue.Claim(claim.id(), claim.owner(), claim.timeoutMillis(), version));
                 return true;
             } else if (request.kind() == Kind.EXPIRE && request.number() != claim.version()) {
                 return false;
@@ -147,7 +154,7 @@ public final class LockTable {
     }
 
     /**
-     * Returns the {@linkplain StateMachine#topic topic} of a request, so that a command affects only its lock's watches.
+     * Returns the {@linkplain StateMachine#topic topic} of a request, which identifies its lock.
      *
      * @param request a command or query
      * @return the topic, which starts with {@link #KEY_PREFIX}

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Acquires distributed locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
+ * Acquires locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
  * fair and not reentrant. A lock's name has 1 to 255 bytes of UTF-8. See {@code docs/guide/locks.md}.
  *
  * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the handle. They throw
@@ -50,7 +50,8 @@ public final class Locks implements AutoCloseable {
         channel = settings.channel;
         owner = settings.owner;
         session = new LockSession(settings.clock, settings.sessionTimeout);
-        guard = new StartupGuard(channel, session, Objects.requireNonNullElse(settings.startupDelay, settings.sessionTimeout));
+        guard = new StartupGuard(
+                channel, session, Objects.requireNonNullElse(settings.startupDelay, settings.sessionTimeout));
         sweepNanos = session.nowNanos();
     }
 
@@ -74,7 +75,8 @@ public final class Locks implements AutoCloseable {
      * @param <R> the type of results
      * @return the builder
      */
-    public static <C, R> Builder builder(GroupHandle<C, R> group, Function<byte[], ? extends C> wrap, Function<? super R, byte[]> unwrap) {
+    public static <C, R> Builder builder(
+            GroupHandle<C, R> group, Function<byte[], ? extends C> wrap, Function<? super R, byte[]> unwrap) {
         return new Builder(new LockChannel<>(group, wrap, unwrap));
     }
 
@@ -99,7 +101,8 @@ public final class Locks implements AutoCloseable {
      */
     public Optional<FencedLock> tryAcquire(String name, Duration timeout) throws InterruptedException {
         if (timeout.isNegative() || timeout.isZero()) {
-            throw new IllegalArgumentException("timeout must be positive, but is " + timeout + ": use tryAcquire(name) to avoid waiting");
+            throw new IllegalArgumentException(
+                    "timeout must be positive, but is " + timeout + ": use tryAcquire(name) to avoid waiting");
         }
         return acquisition(name, TimeUnit.NANOSECONDS.convert(timeout)).run(true);
     }
@@ -180,7 +183,9 @@ public final class Locks implements AutoCloseable {
 
     private void expireHolders(String name, Watch watch) {
         if (watches.contains(watch)) {
-            channel.liveHolder(name).whenComplete((holder, failure) -> session.schedule(session.intervalNanos(), () -> expireHolders(name, watch)));
+            channel.liveHolder(name)
+                    .whenComplete((holder, failure) ->
+                            session.schedule(session.intervalNanos(), () -> expireHolders(name, watch)));
         }
     }
 
@@ -195,7 +200,9 @@ public final class Locks implements AutoCloseable {
         if (floor > LockTable.FLOOR_MAX) {
             throw new IllegalArgumentException("floor must be at most " + LockTable.FLOOR_MAX + ", but is " + floor);
         }
-        return guard.endNanos().thenCompose(end -> channel.propose(LockRequest.of(Kind.RAISE, floor))).thenAccept(reply -> {});
+        return guard.endNanos()
+                .thenCompose(end -> channel.propose(LockRequest.of(Kind.RAISE, floor)))
+                .thenAccept(reply -> {});
     }
 
     /**
@@ -214,7 +221,12 @@ public final class Locks implements AutoCloseable {
             wasInterrupted = Thread.interrupted();
         }
         watches.forEach(Watch::close);
-        awaitAll("the tasks of leaders", elections.stream().filter(each -> !each.isCurrentThread()).map(LeaderElection::ended).toList());
+        awaitAll(
+                "the tasks of leaders",
+                elections.stream()
+                        .filter(each -> !each.isCurrentThread())
+                        .map(LeaderElection::ended)
+                        .toList());
         claims.forEach(ClaimHandle::release);
         awaitAll("releases", claims.stream().map(claim -> claim.removed).toList());
         session.close();
@@ -226,7 +238,8 @@ public final class Locks implements AutoCloseable {
 
     private static void awaitAll(String subject, List<? extends CompletableFuture<?>> futures) {
         try {
-            CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new)).get(CLOSE_SECONDS, TimeUnit.SECONDS);
+            CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                    .get(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

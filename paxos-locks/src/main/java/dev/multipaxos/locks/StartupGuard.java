@@ -35,8 +35,10 @@ final class StartupGuard {
         return channel.read(LockRequest.of(Kind.UPTIME, 0)).thenApply(uptime -> {
             long restNanos = Math.max(0, delay.toNanos() - uptime.number());
             if (restNanos > 0) {
-                LOG.info("locks become available in {} ms: the replica has just started, and startupDelay is {} ms",
-                        TimeUnit.NANOSECONDS.toMillis(restNanos), delay.toMillis());
+                LOG.info(
+                        "locks become available in {} ms: the replica has just started, and startupDelay is {} ms",
+                        TimeUnit.NANOSECONDS.toMillis(restNanos),
+                        delay.toMillis());
             }
             long end = session.nowNanos() + restNanos;
             endNanos = end;

@@ -30,7 +30,8 @@ final class VersionAges {
     synchronized void assigned(long version) {
         seenNanos.tailMap(version, true).clear(); // The application may have rolled back an earlier command.
         long now = clock.getAsLong();
-        if (seenNanos.size() > 1 && now - seenNanos.lowerEntry(seenNanos.lastKey()).getValue() < RESOLUTION_NANOS) {
+        if (seenNanos.size() > 1
+                && now - seenNanos.lowerEntry(seenNanos.lastKey()).getValue() < RESOLUTION_NANOS) {
             seenNanos.pollLastEntry();
         }
         seenNanos.put(version, now);

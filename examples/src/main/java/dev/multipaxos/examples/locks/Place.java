@@ -76,7 +76,8 @@ final class Place implements AutoCloseable {
                     } else if (failure == null) {
                         onServed(own, served.number());
                     }
-                    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run).execute(() -> confirm(own));
+                    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run)
+                            .execute(() -> confirm(own));
                 });
     }
 

@@ -67,6 +67,18 @@ class LockServiceTest {
         assertThat(ask(0, Kind.TAKE, "queue/q", 0)).isEqualTo(Reply.NOT_YET);
     }
 
+    @Test
+    void a_later_token_is_higher_even_if_the_service_has_lost_its_counter() {
+        Request token = Request.of(Kind.SERVED, "lock/a", LockService.WITH_TOKEN);
+        assertThat(ask(7, Kind.ENTER, "lock/a", 0))
+                .as("the numbering that stored logs rely on")
+                .isEqualTo(Reply.of(1));
+        ask(7, Kind.REMOVE, "lock/a", 1);
+        Reply before = service.query(new At(2, Instant.ofEpochMilli(5), 0), token);
+        Reply after = new LockService().query(new At(1, Instant.ofEpochMilli(6), 0), token);
+        assertThat(Long.parseLong(after.item())).isGreaterThan(Long.parseLong(before.item()));
+    }
+
     private static final class Clients implements Workload<Request, Reply> {
         private static final List<Kind> COMMANDS = List.of(Kind.ENTER, Kind.PUT, Kind.TAKE, Kind.REMOVE, Kind.RETURN);
 

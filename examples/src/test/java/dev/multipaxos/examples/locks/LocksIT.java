@@ -2,6 +2,7 @@ package dev.multipaxos.examples.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
@@ -166,6 +167,16 @@ class LocksIT {
         assertThat(second.await(LONG)).isTrue();
         assertThat(second.token()).isGreaterThan(token);
         second.close();
+    }
+
+    @Test
+    void a_leader_that_cannot_reach_the_cluster_stops_leading_before_its_session_expires() throws Exception {
+        try (LeaderLatch latch = new LeaderLatch(client(), "nightly job")) {
+            assertThat(latch.await(LONG)).isTrue();
+            nodes.forEach(PaxosNode::close);
+            await().atMost(Duration.ofSeconds(45)).until(() -> !latch.hasLeadership());
+            assertThat(latch.await(Duration.ofMillis(20))).isFalse();
+        }
     }
 
     @Test
