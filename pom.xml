@@ -41,6 +41,7 @@
     <module>paxos-verification</module>
     <module>integrations/paxos-micrometer</module>
     <module>integrations/paxos-rocksdb</module>
+    <module>paxos-locks</module>
     <module>paxos-live</module>
     <module>paxos-tools</module>
     <module>paxos-sql</module>

@@ -63,6 +63,11 @@
       </dependency>
       <dependency>
         <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-locks</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-codecs</artifactId>
         <version>${project.version}</version>
       </dependency>
