@@ -162,6 +162,8 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(client("client.Named", Samples::named));
         all.add(client("client.Unrouted", Samples::unrouted));
         all.add(client("client.HostRequest", Samples::hostRequest));
+        all.add(client("client.Discover", Samples::discover));
+        all.add(client("client.Discovered", Samples::discovered));
         all.add(snapshot("snapshot.Header", Samples::snapshotHeader, SnapshotCodec::readHeader));
         all.add(snapshot("snapshot.Configuration", Samples::snapshotConfiguration, SnapshotCodec::readConfiguration));
         all.add(snapshot("snapshot.Session", Samples::snapshotSession, SnapshotCodec::readSession));

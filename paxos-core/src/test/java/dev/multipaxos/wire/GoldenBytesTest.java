@@ -14,6 +14,9 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.DiscoveryResponse;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -24,6 +27,8 @@ import dev.multipaxos.wire.stored.Contacts;
 import dev.multipaxos.wire.stored.LeaseLimit;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.SnapshotPart;
+import dev.multipaxos.wire.stored.StoredCursor;
+import dev.multipaxos.wire.stored.StoredMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -333,6 +338,57 @@ class GoldenBytesTest {
         all.put(
                 "client.HostRequest",
                 new ClientMessage.HostRequest(7, ClientMessage.HostTask.LIST_GROUPS, "alice", 2, 3));
+        all.put("client.Discover", new ClientMessage.Discover(true));
+        all.put(
+                "client.Discovered empty",
+                new ClientMessage.Discovered(new DiscoveryResponse.Empty("meta", "a:1", 2, "settings", "east", true)));
+        all.put(
+                "client.Discovered initialized",
+                new ClientMessage.Discovered(new DiscoveryResponse.Initialized(
+                        "meta",
+                        new ClientMessage.Description(0, Bytes.utf8("record"), 1, REGISTER, CONTACTS, 2, LIFE, false),
+                        true,
+                        List.of(2, 3),
+                        List.of(2),
+                        5,
+                        "why")));
+        all.put("FoundingRecord named", sampleBootstrapRecord().withName("meta"));
+        MetadataUpdate update = new MetadataUpdate(MetadataUpdate.Kind.COMMIT_CURSOR, "index", LIFE, 40, 3, 9);
+        List<StoredCursor> cursors = List.of(new StoredCursor("index", LIFE, 40, 3, 1 << 20, List.of(41L)));
+        all.put("Commands metadata", List.of(update.toCommand(7)));
+        all.put(
+                "client.Query feed",
+                new ClientMessage.Query(
+                        7,
+                        new ReadTerms(ReadTerms.Guarantee.LINEARIZABLE),
+                        0,
+                        new FeedRequest(update, 40, 3, 500).encode(),
+                        true));
+        all.put(
+                "client.QueryResult feed",
+                new ClientMessage.QueryResult(
+                        7,
+                        ClientMessage.Status.OK,
+                        new FeedResponse(
+                                        FeedResponse.Outcome.TRUNCATED,
+                                        "why",
+                                        List.of(new FeedResponse.Executed(40, 3, Bytes.utf8("put"))),
+                                        41,
+                                        1,
+                                        cursors)
+                                .encode()));
+        all.put(
+                "snapshot.Header with-metadata",
+                new SnapshotPart.Header(
+                        43,
+                        1,
+                        2,
+                        1,
+                        2,
+                        LEVELS,
+                        null,
+                        LIFE,
+                        new StoredMetadata(5, cursors, 30, List.of(new StoredMetadata.Skipped(41, 1, 2))).encode()));
         all.put("snapshot.Header", new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2));
         all.put(
                 "snapshot.Header with-levels",

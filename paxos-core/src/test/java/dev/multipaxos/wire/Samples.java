@@ -11,6 +11,7 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -537,6 +538,26 @@ final class Samples {
     ClientMessage.HostRequest hostRequest() {
         return new ClientMessage.HostRequest(
                 anyLong(), oneOf(ClientMessage.HostTask.values()), text(), idOrZero(), idOrZero());
+    }
+
+    ClientMessage.Discover discover() {
+        return new ClientMessage.Discover(random.nextBoolean());
+    }
+
+    ClientMessage.Discovered discovered() {
+        ClientMessage.Description view = new ClientMessage.Description(
+                0, Bytes.utf8("record"), id(), register(), contacts(), idOrZero(), anyLong(), false);
+        return new ClientMessage.Discovered(
+                random.nextBoolean()
+                        ? new DiscoveryResponse.Empty(text(), text(), idOrZero(), text(), zone(), random.nextBoolean())
+                        : new DiscoveryResponse.Initialized(
+                                text(),
+                                view,
+                                random.nextBoolean(),
+                                List.of(id()),
+                                List.of(id(), id()),
+                                idOrZero(),
+                                text()));
     }
 
     ClientMessage.Locate locate() {

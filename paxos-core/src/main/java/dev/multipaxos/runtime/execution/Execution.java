@@ -418,14 +418,9 @@ public final class Execution<C, R> implements SlotExecution {
      * @return the captured state, which does not change when later slots are executed
      */
     public CapturedState capture(long slot) {
+        long id = identity.instanceId();
         return new CapturedState(
-                slot,
-                sessions.capture(),
-                levels.now(),
-                members.changed(),
-                identity.instanceId(),
-                metadata.encode(),
-                snapshot(slot));
+                slot, sessions.capture(), levels.now(), members.changed(), id, metadata.encode(), snapshot(slot));
     }
 
     private Snapshot snapshot(long slot) {

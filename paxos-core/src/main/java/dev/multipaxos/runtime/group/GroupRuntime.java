@@ -521,7 +521,19 @@ public final class GroupRuntime<C, R> {
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
+        // If a snapshot or the store is ahead of the recorded chosen prefix, the next start cannot trust the older
+        // votes in the journal. The cursors need those votes.
+        if (hasCursors()
+                && Objects.requireNonNull(ending.get()).cause() == null
+                && !replica().isRebuilding()) {
+            assembly.storage().markChosen(replica().chosenUpTo());
+        }
         notifyIfStopped();
+    }
+
+    /** {@return whether a cursor of the change feed keeps the journal} */
+    public boolean hasCursors() {
+        return assembly.execution().metadata().retainedFrom() != Long.MAX_VALUE;
     }
 
     /** Stops a member that does not own its threads, storage and transport. Event loop only; no turn may follow. */

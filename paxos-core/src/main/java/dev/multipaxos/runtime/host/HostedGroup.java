@@ -360,6 +360,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         storage = null;
         loop.tickScheduler().remove(place);
         if (run != null && member != null && part != null) {
+            if (cause == null && member.node().hasCursors()) {
+                run.closePath(); // The member records its chosen prefix when it stops.
+            }
             member.node().stop(cause);
             run.stop();
             loop.clients().onStopped(this);

@@ -225,7 +225,7 @@ final class RunningGroup {
         }
     }
 
-    private void closePath() {
+    void closePath() {
         if (path != null) {
             path.close();
             path = null;

@@ -104,4 +104,11 @@ public abstract class JournalQueue implements Driver.Journal {
         addSlowTask(() -> writer.refuse(refused));
         handOver();
     }
+
+    /** Appends the end of the chosen prefix. All records of that prefix must have been queued before. */
+    public void markChosen(long upTo) {
+        addSlowTask(() -> writer.restate(new Record.ChosenUpTo(upTo)));
+        addSyncRequest();
+        handOver();
+    }
 }

@@ -210,7 +210,7 @@ public final class JournalWriter {
     }
 
     /** Appends a record without counting it in {@link #durable()}. */
-    private void restate(@Nullable Record record) throws StorageException {
+    void restate(@Nullable Record record) throws StorageException {
         if (record != null) {
             records.append(record, journalMetadata.promised());
             unsynced = true;

@@ -199,6 +199,7 @@ public final class SharedWrites {
 
     /** Stops the storage thread after it has run the submitted operations. */
     public void finish() {
+        push();
         storageThread.finish();
     }
 }

@@ -134,6 +134,9 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotSender$Sending sent
             runtime.divergence.DivergenceDetector agreed rounds
             runtime.divergence.DivergenceDetector$Round *
+            # the history of the change feed, whose bound GroupMetadataTest checks, and the ids of metadata updates
+            runtime.metadata.SkippedCommands *
+            runtime.leadership.MetadataProposer lastToken
             # the current digest interval of the log
             runtime.execution.DigestAccumulator *
             # sessions, which expire by log time

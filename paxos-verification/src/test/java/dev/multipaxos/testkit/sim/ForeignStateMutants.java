@@ -41,8 +41,8 @@ final class ForeignStateMutants {
                                 "execution/CapturedState",
                                 "INSTANCE_NOT_IN_SNAPSHOT",
                                 "a snapshot does not record the instance id",
-                                "members, instanceId)",
-                                "members, 0)")
+                                "members, instanceId, metadata)",
+                                "members, 0, metadata)")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
                 runtime(
                                 "startup/StateSources",

@@ -1,0 +1,67 @@
+package dev.multipaxos.runtime.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.wire.WireException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class GroupMetadataTest {
+    private final GroupMetadata metadata = new GroupMetadata();
+
+    private void execute(MetadataUpdate.Kind kind, String name, long slot, long number) {
+        metadata.execute(
+                1,
+                7,
+                new MetadataUpdate(kind, name, 5, slot, 0, number).toCommand(7).payload());
+    }
+
+    @Test
+    void assigned_ids_are_unique_across_a_snapshot() throws WireException {
+        List<Integer> ids = new ArrayList<>();
+        for (int highestKnown : List.of(3, 3, 9, 3)) {
+            metadata.await(7, ids::add);
+            execute(MetadataUpdate.Kind.ASSIGN_ID, "", 0, highestKnown);
+            metadata.restore(1, metadata.encode());
+        }
+        assertThat(ids).containsExactly(4, 5, 10, 11);
+    }
+
+    @Test
+    void without_a_cursor_few_skipped_commands_are_kept_and_none_are_stored() {
+        IntStream.rangeClosed(1, 1_000).forEach(slot -> metadata.skipped(slot, 0));
+
+        assertThat(metadata.skippedBetween(937, 1_000)).hasSize(64);
+        assertThat(metadata.skippedBetween(936, 1_000)).isNull();
+        assertThat(metadata.encode()).isEqualTo(Bytes.EMPTY);
+    }
+
+    @Test
+    void the_largest_state_fits_into_the_header_of_a_snapshot() {
+        IntStream.range(0, 100).forEach(i -> execute(MetadataUpdate.Kind.OPEN_CURSOR, "x".repeat(126) + i, 0, 1 << 20));
+        IntStream.range(0, 40_000).forEach(i -> metadata.skipped((1L << 50) + i, 1 << 20));
+
+        assertThat(metadata.cursors()).hasSize(GroupMetadata.CURSORS_MAX);
+        assertThat(metadata.skippedBetween(1, 1)).isNull();
+        assertThat(metadata.encode().length()).isLessThan(900_000);
+    }
+
+    @Test
+    void a_cursor_over_its_limit_keeps_the_log_again_after_it_catches_up() {
+        execute(MetadataUpdate.Kind.OPEN_CURSOR, "index", 0, 1_000_000);
+        IntStream.range(2, 100).forEach(slot -> metadata.logged(slot, 10_000));
+        assertThat(metadata.retainedFrom()).isEqualTo(1);
+
+        IntStream.range(100, 300).forEach(slot -> metadata.logged(slot, 10_000));
+        execute(MetadataUpdate.Kind.COMMIT_CURSOR, "index", 150, 0);
+        assertThat(metadata.retainedFrom()).isEqualTo(Long.MAX_VALUE);
+
+        execute(MetadataUpdate.Kind.COMMIT_CURSOR, "index", 250, 0);
+        execute(MetadataUpdate.Kind.COMMIT_CURSOR, "index", 200, 0);
+        assertThat(metadata.retainedFrom()).isEqualTo(250);
+    }
+}
