@@ -63,7 +63,8 @@ class ChangeFeedTest {
         AtomicReference<Position> next = new AtomicReference<>(from);
         await(() -> {
             try {
-                ChangeFeed.Page<C> page = feed.read(next.get(), Duration.ZERO).join();
+                ChangeFeed.Page<C> page =
+                        feed.read(requireNonNull(next.get()), Duration.ZERO).join();
                 page.changes().forEach(change -> commands.add(change.command()));
                 next.set(page.next());
             } catch (CompletionException e) {
@@ -71,7 +72,7 @@ class ChangeFeedTest {
                     throw e;
                 }
             }
-            return next.get().compareTo(end) >= 0;
+            return requireNonNull(next.get()).compareTo(end) >= 0;
         });
         return commands;
     }

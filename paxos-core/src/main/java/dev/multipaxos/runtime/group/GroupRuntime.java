@@ -204,11 +204,8 @@ public final class GroupRuntime<C, R> {
         long deadlineNanos = deadline(deadline);
         try {
             FeedRequest request = FeedRequest.decode(encoded);
-            return read(
-                            Freshness.of(Consistency.LINEARIZABLE),
-                            at -> assembly.feed().serve(request, deadlineNanos),
-                            deadline)
-                    .thenCompose(served -> served)
+            return read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
+                    .thenCompose(current -> assembly.feed().serve(request, deadlineNanos))
                     .whenCompleteAsync((response, failure) -> {}, callbacks::execute)
                     .thenApply(FeedResponse::encode);
         } catch (WireException e) {
