@@ -79,7 +79,6 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -647,9 +646,7 @@ public final class GroupAssembly {
         if (execution.hasService()) {
             upgrade.wantServices();
         }
-        // A cluster with a name has never run an earlier version, so the raised level prevents no rollback.
-        boolean isNew = !identity.founding().name().isEmpty() && identity.group() != BootstrapConfig.CATALOG;
-        if (isNew || execution.hasMachineOf(OrderedStateMachine.class)) {
+        if (execution.hasMachineOf(OrderedStateMachine.class)) {
             upgrade.wantOrder();
         }
         return upgrade;

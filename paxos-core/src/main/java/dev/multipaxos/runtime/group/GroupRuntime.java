@@ -248,6 +248,10 @@ public final class GroupRuntime<C, R> {
         return callbacks;
     }
 
+    Codec<C> commands() {
+        return commands;
+    }
+
     boolean isHosted() {
         return environment.isHosted();
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.LeaderTerm;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
@@ -131,6 +132,11 @@ public final class LeaderWork<C, R> implements Watch {
         @Override
         public CompletableFuture<Void> ended() {
             return ended;
+        }
+
+        @Override
+        public ChangeFeed<C> changeFeed() {
+            return ChangeFeed.by(replica::feed, replica.commands(), callDeadline);
         }
 
         @Override

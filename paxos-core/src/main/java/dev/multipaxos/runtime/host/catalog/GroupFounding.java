@@ -28,17 +28,16 @@ public final class GroupFounding {
         Quorums quorums = Quorums.majority(entry.founders().size());
         String address = Long.toHexString(cluster).intern(); // All groups share one instance.
         return new BootstrapConfig(
-                        entry.id(),
-                        ALPHA,
-                        hosts.valueBytesMax(),
-                        hosts.frameBytesMax(),
-                        "majority",
-                        quorums.phase1(),
-                        quorums.phase2(),
-                        entry.founders().stream()
-                                .map(founder -> new BootstrapConfig.Founder(founder, address))
-                                .toList())
-                .withName(hosts.name());
+                entry.id(),
+                ALPHA,
+                hosts.valueBytesMax(),
+                hosts.frameBytesMax(),
+                "majority",
+                quorums.phase1(),
+                quorums.phase2(),
+                entry.founders().stream()
+                        .map(founder -> new BootstrapConfig.Founder(founder, address))
+                        .toList());
     }
 
     /**
