@@ -32,6 +32,25 @@ class RangeServerTest {
     private Path directory;
 
     @Test
+    void a_server_whose_host_bootstraps_automatically_stores_and_splits() {
+        String address = Servers.freeAddresses(1).get(0);
+        PaxosHost.Builder host = PaxosHost.builder()
+                .cluster("ranges", List.of(address), address)
+                .storage(FileStorage.at(directory).withSegmentBytes(4 << 20))
+                .transport(NettyTransport.tcp());
+        try (RangeServer server = RangeServer.on(host).start();
+                Ranges client = Ranges.builder()
+                        .servers(server.host().address())
+                        .deadline(Servers.LONG)
+                        .start()) {
+            Table<String, Long> table = client.table("t", Codec.utf8(), Codec.int64());
+            table.put("x", 1L);
+            client.split(table, "m");
+            assertThat(table.get("x")).contains(1L);
+        }
+    }
+
+    @Test
     void ranges_split_and_merge_under_load_and_no_call_fails() {
         try (Servers servers = new Servers(directory)) {
             Table<String, Long> accounts = servers.numbers("accounts");

@@ -59,6 +59,8 @@ final class Keys {
             new Option<>("transport.native-epoll", Parsers::flag, NettyOptions::withNativeEpoll));
     static final List<String> ALL = Stream.concat(
                     Stream.of(
+                            "cluster",
+                            "addresses",
                             "id",
                             "members",
                             "zones",
@@ -78,6 +80,8 @@ final class Keys {
                             "tls.authorities",
                             "tls.key-store",
                             "tls.key-store-password",
+                            "tls.members",
+                            "tls.clients",
                             "tls.plain-too"),
                     Stream.of(TIMING, LIMITS, RETENTION, TRANSPORT)
                             .flatMap(options -> options.stream().map(Option::key)))

@@ -18,6 +18,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.BiConsumer;
@@ -82,7 +83,7 @@ public final class PaxosSettings {
     /** Applies the settings to a host's builder, including storage and transport, and returns the builder. */
     public PaxosHost.Builder configure(PaxosHost.Builder builder) {
         values.forbid("a host", "priority");
-        identify(builder::member, builder::join);
+        identify(builder::cluster, builder::zone, builder::member, builder::join);
         values.get("groups-max", Parsers::number).ifPresent(builder::groupsMax);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
@@ -102,7 +103,7 @@ public final class PaxosSettings {
 
     private <C, R> PaxosNode.Builder<C, R> configureNode(PaxosNode.Builder<C, R> builder) {
         values.forbid("a node", "groups-max");
-        identify(builder::member, builder::join);
+        identify(builder::cluster, builder::zone, builder::member, builder::join);
         values.get("priority", Parsers::number).ifPresent(builder::priority);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
@@ -110,8 +111,30 @@ public final class PaxosSettings {
         return builder.transport(transport());
     }
 
-    private void identify(BiConsumer<Integer, Membership> member, BiConsumer<Member, String[]> join) {
+    private interface ClusterSetter {
+        void set(String name, List<String> addresses, String ownAddress);
+    }
+
+    private void identify(
+            ClusterSetter cluster,
+            Consumer<String> zone,
+            BiConsumer<Integer, Membership> member,
+            BiConsumer<Member, String[]> join) {
+        if (!values.has("cluster") && (values.has("id") || values.has("members") || values.has("seeds"))) {
+            identifyById(member, join);
+            return;
+        }
+        values.forbid("multipaxos.cluster", "id", "members", "seeds", "zones");
+        cluster.set(
+                values.require("cluster"),
+                List.of(values.require("addresses", Parsers::list)),
+                values.require("address"));
+        values.get("zone").ifPresent(zone);
+    }
+
+    private void identifyById(BiConsumer<Integer, Membership> member, BiConsumer<Member, String[]> join) {
         int id = values.require("id", Parsers::number);
+        values.forbid("multipaxos.id", "addresses");
         if (values.has("seeds")) {
             values.forbid("multipaxos.seeds", "members", "zones");
             Member self =
@@ -167,6 +190,10 @@ public final class PaxosSettings {
                     values.require("tls.key", Path::of),
                     values.require("tls.authorities", Path::of));
         }
-        return tls.withPlainToo(values.get("tls.plain-too", Parsers::flag).orElse(false));
+        Tls withMembers = values.get("tls.members", text -> tls.withMembers(Parsers.list(text)))
+                .orElse(tls);
+        return values.get("tls.clients", text -> withMembers.withClients(Parsers.list(text)))
+                .orElse(withMembers)
+                .withPlainToo(values.get("tls.plain-too", Parsers::flag).orElse(false));
     }
 }

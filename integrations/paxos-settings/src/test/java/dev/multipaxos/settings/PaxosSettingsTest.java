@@ -2,12 +2,16 @@ package dev.multipaxos.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +56,46 @@ class PaxosSettingsTest {
     }
 
     @Test
+    void aClusterStartsWithMachineCertificates(@TempDir Path directory) throws IOException, InterruptedException {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");
+        CertificateAuthority authority = new CertificateAuthority(directory);
+        authority.issue("member", "orders-0.test");
+        Tls clientTls = authority.issue("client", "billing.test").withMembers("orders-*.test");
+        String address = Ports.freeAddresses(1).get(0);
+        PaxosSettings settings = PaxosSettings.from(Map.of(
+                "MULTIPAXOS_CLUSTER",
+                "orders",
+                "MULTIPAXOS_ADDRESSES",
+                address,
+                "MULTIPAXOS_ADDRESS",
+                address,
+                "MULTIPAXOS_ZONE",
+                "east",
+                "MULTIPAXOS_DIRECTORY",
+                directory + "/data",
+                "MULTIPAXOS_TLS_CERTIFICATES",
+                directory + "/member.pem",
+                "MULTIPAXOS_TLS_KEY",
+                directory + "/member.key",
+                "MULTIPAXOS_TLS_AUTHORITIES",
+                directory + "/ca.pem",
+                "MULTIPAXOS_TLS_MEMBERS",
+                "orders-*.test",
+                "MULTIPAXOS_TLS_CLIENTS",
+                "shop.test, billing.test"));
+        try (var node = settings.configure(PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64()))
+                        .start();
+                var client = PaxosClient.builder(Codec.int64(), Codec.int64())
+                        .servers(address)
+                        .tls(clientTls)
+                        .start()) {
+            assertThat(client.propose(3L, Duration.ofMinutes(2)).join()).isEqualTo(3);
+            int id = node.assignedId().join();
+            assertThat(node.status().membership().zones()).containsEntry(id, "east");
+        }
+    }
+
+    @Test
     void errorsNameTheSetting() {
         assertRejected("multipaxos.timing.hartbeat", "1s", "nearest valid one is multipaxos.timing.heartbeat");
         assertRejected("MULTIPAXOS_DIRECTROY", "d", "nearest valid one is MULTIPAXOS_DIRECTORY");
@@ -62,6 +106,9 @@ class PaxosSettingsTest {
         assertRejected("multipaxos.tls.key", "key.pem", "multipaxos.tls.certificates must be set");
         assertRejected("multipaxos.tls.key", " ", "is empty");
         assertRejected("multipaxos.storage.encryption-required", "yes", "true or false");
+        assertRejected("multipaxos.cluster", "orders", "multipaxos.id cannot be used with multipaxos.cluster");
+        assertRejected("multipaxos.addresses", "127.0.0.1:7001", "multipaxos.addresses cannot be used");
+        assertRejected("multipaxos.tls.members", "a.test", "multipaxos.tls.certificates must be set");
         assertRejected("multipaxos.seeds", "127.0.0.1:7002", "multipaxos.members cannot be used");
     }
 

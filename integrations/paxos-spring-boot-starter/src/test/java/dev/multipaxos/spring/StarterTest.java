@@ -4,15 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.micrometer.PaxosMetrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -26,15 +30,59 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 class StarterTest {
     record Service(PaxosNode<Long, Long> node) {}
 
-    private static ApplicationContextRunner application(Path directory) {
+    private static final ConditionFactory WAIT = Awaitility.await().atMost(Duration.ofMinutes(2));
+
+    private static ApplicationContextRunner unidentified(Path directory) {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         PaxosAutoConfiguration.class, ApplicationAvailabilityAutoConfiguration.class))
+                .withPropertyValues("multipaxos.timing.callDeadline=2m", "multipaxos.directory=" + directory);
+    }
+
+    private static ApplicationContextRunner application(Path directory) {
+        return unidentified(directory)
                 .withPropertyValues(
                         "multipaxos.id=${ordinal:1}",
-                        "multipaxos.members[0]=1=" + Ports.freeAddresses(1).get(0),
-                        "multipaxos.timing.callDeadline=2m",
-                        "multipaxos.directory=" + directory);
+                        "multipaxos.members[0]=1=" + Ports.freeAddresses(1).get(0));
+    }
+
+    private static ApplicationContextRunner machine(Path directory, List<String> addresses, int index) {
+        return unidentified(directory.resolve("machine-" + index))
+                .withPropertyValues(
+                        "multipaxos.cluster=orders",
+                        "multipaxos.addresses=" + String.join(",", addresses),
+                        "multipaxos.address=" + addresses.get(index));
+    }
+
+    @Test
+    void aWaitingNodeIsLiveAndBecomesReadyWithItsId(@TempDir Path directory) {
+        List<String> addresses = Ports.freeAddresses(2);
+        machine(directory, addresses, 0).withBean(Counter.class).run(context -> {
+            PaxosNode<?, ?> node = context.getBean(PaxosNode.class);
+            var registry = new SimpleMeterRegistry();
+            context.getBean(PaxosMetrics.class).bindTo(registry);
+            AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+            AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+            ApplicationAvailability probes = context.getBean(ApplicationAvailability.class);
+            assertThat(node.status().health().has(NodeHealth.Reason.JOINING)).isTrue();
+            assertThat(probes.getLivenessState()).isEqualTo(LivenessState.CORRECT);
+            assertThat(probes.getReadinessState()).isEqualTo(ReadinessState.REFUSING_TRAFFIC);
+            assertMemberTag(registry, 0);
+
+            machine(directory, addresses, 1).withBean(Counter.class).run(second -> {
+                assertThat(second).hasNotFailed();
+                WAIT.until(() -> probes.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+                int id = node.assignedId().join();
+                assertThat(id).isPositive();
+                WAIT.untilAsserted(() -> assertMemberTag(registry, id));
+            });
+        });
+    }
+
+    private static void assertMemberTag(SimpleMeterRegistry registry, int id) {
+        assertThat(registry.getMeters())
+                .extracting(meter -> meter.getId().getTag("member"))
+                .containsOnly(Integer.toString(id));
     }
 
     @Test
@@ -46,11 +94,10 @@ class StarterTest {
             AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
             AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
             ApplicationAvailability probes = context.getBean(ApplicationAvailability.class);
-            var wait = Awaitility.await().atMost(Duration.ofMinutes(2));
-            wait.until(() -> probes.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+            WAIT.until(() -> probes.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
             node.close();
-            wait.until(() -> probes.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
-            wait.until(() -> probes.getLivenessState() == LivenessState.BROKEN);
+            WAIT.until(() -> probes.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+            WAIT.until(() -> probes.getLivenessState() == LivenessState.BROKEN);
         });
     }
 
@@ -65,7 +112,7 @@ class StarterTest {
 
     @Test
     void theSqlModuleGivesADataSource(@TempDir Path directory) {
-        application(directory).run(context -> {
+        machine(directory, Ports.freeAddresses(1), 0).run(context -> {
             assertThat(context).hasSingleBean(PaxosMetrics.class);
             try (var connection = context.getBean(DataSource.class).getConnection();
                     var statement = connection.createStatement();
