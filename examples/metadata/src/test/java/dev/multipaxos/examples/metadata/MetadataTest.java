@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.Membership;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.rocksdb.RocksStore;
@@ -82,7 +81,7 @@ class MetadataTest {
     @Test
     void a_rename_onto_an_existing_path_changes_nothing(@TempDir Path directory) {
         String server = Ports.freeAddresses(1).get(0);
-        try (var node = MetadataService.serve(directory, 1, Membership.of("1=" + server))) {
+        try (var node = MetadataService.serve(directory, List.of(server), server)) {
             assertThat(node.propose("create /a size=1", Duration.ofMinutes(1)).join())
                     .isEqualTo("ok");
             assertThat(node.propose("create /b size=2").join()).isEqualTo("ok");
