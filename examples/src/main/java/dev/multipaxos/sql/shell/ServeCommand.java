@@ -71,7 +71,7 @@ final class ServeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Membership membership = Membership.of(members);
         if (node == null && members.length != 1) {
-            throw new ParameterException(spec.commandLine(), "specify with --node which of the members this is");
+            throw new ParameterException(spec.commandLine(), "specify this member's id with --node");
         }
         int id = node != null ? node : membership.members().get(0).id();
         Tls tls = tlsOptions.tls(clientNames);

@@ -238,7 +238,9 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
         }
         for (int i = 0; i < header.configurations(); i++) {
             SnapshotPart.Configuration configuration = SnapshotCodec.readConfiguration(in);
-            if (!configuration.founding().equals(founding) || configuration.firstSlot() > id.slot() + 1) {
+            // An earlier version omits the name when it writes a snapshot.
+            if (!configuration.founding().withName(founding.name()).equals(founding)
+                    || configuration.firstSlot() > id.slot() + 1) {
                 throw bad(id, "it belongs to a cluster that was bootstrapped as " + configuration.founding(), null);
             }
         }

@@ -119,7 +119,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void a_call_may_have_been_executed_if_its_session_expired_in_skipped_slots() {
+    void a_call_has_an_unknown_outcome_if_its_session_is_missing_from_an_installed_snapshot() {
         ProposeCall<String> before = added();
         openSession();
         proposals.submit(leader, 0);

@@ -44,7 +44,7 @@ class MailboxTest {
     }
 
     @Test
-    void each_part_has_its_own_limit_and_all_parts_share_a_total_limit() {
+    void each_kind_of_traffic_has_its_own_byte_limit_within_a_total_limit() {
         assertThat(add(Part.CLIENTS, 1_000)).isTrue();
         assertThat(add(Part.CLIENTS, 1)).isFalse();
         assertThat(add(Part.MEMBERS, 300)).isTrue();

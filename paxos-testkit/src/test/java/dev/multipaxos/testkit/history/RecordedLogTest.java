@@ -47,7 +47,7 @@ class RecordedLogTest {
             Long call = calls.remove(process);
             if (call == null) {
                 throw new IllegalArgumentException(
-                        "process " + process + " has called nothing that could end: " + line);
+                        "process " + process + " has no pending operation to complete: " + line);
             }
             switch (event.group(2)) {
                 case "ok" -> recorder.answered(call, function.equals("read") ? value : "ok");
@@ -103,6 +103,6 @@ class RecordedLogTest {
     void a_log_without_its_beginning_is_refused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> verdict("7 :ok :read 1"))
-                .withMessage("process 7 has called nothing that could end: 7 :ok :read 1");
+                .withMessage("process 7 has no pending operation to complete: 7 :ok :read 1");
     }
 }

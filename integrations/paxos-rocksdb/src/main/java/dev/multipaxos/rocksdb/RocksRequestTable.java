@@ -1,0 +1,143 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.RequestId;
+import dev.multipaxos.RequestTable.Outcome;
+import dev.multipaxos.RequestTable.State;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes requests safe to repeat, like {@link dev.multipaxos.RequestTable}, but keeps the outcomes in the database. The
+ * keys are in the default column family and start with {@code __requests/}. Call the methods only from {@code apply}.
+ *
+ * @param <R> the type of results
+ */
+public final class RocksRequestTable<R> {
+    /** This key holds the time before which ids have expired, and the time before which their rows are deleted. */
+    private static final byte[] PREFIX = "__requests/".getBytes(StandardCharsets.UTF_8);
+
+    /** Each new row deletes up to this many expired rows, so that no command has to delete them all. */
+    private static final int DELETIONS_MAX = 4;
+
+    // The first byte of a row.
+    private static final byte CANCELLED = 0;
+    private static final byte NULL_RESULT = 1;
+    private static final byte RESULT = 2;
+
+    private final Codec<R> results;
+    private final long retentionMillis;
+
+    /**
+     * Creates a table.
+     *
+     * @param results the codec for results
+     * @param retention how long after its creation an id can be used; it must be the same on all members
+     */
+    public RocksRequestTable(Codec<R> results, Duration retention) {
+        if (retention.toMillis() < 1) {
+            throw new IllegalArgumentException("retention " + retention + " must be positive");
+        }
+        this.results = Objects.requireNonNull(results, "results");
+        this.retentionMillis = retention.toMillis();
+    }
+
+    /**
+     * Runs an action unless the request already has an outcome.
+     *
+     * @param at the context of the command
+     * @param transaction the transaction of the command
+     * @param id the id of the request
+     * @param action changes the state, and returns the result
+     * @return the outcome, whose state is never {@code TABLE_FULL}
+     */
+    public Outcome<R> executeOnce(
+            StateMachine.Context at,
+            RocksTransaction transaction,
+            RequestId id,
+            Supplier<? extends @Nullable R> action) {
+        return decide(at, transaction, id, () -> {
+            R result = action.get();
+            byte[] encoded =
+                    result == null ? new byte[0] : results.encode(result).toArray();
+            return ByteBuffer.allocate(1 + encoded.length)
+                    .put(result == null ? NULL_RESULT : RESULT)
+                    .put(encoded)
+                    .array();
+        });
+    }
+
+    /**
+     * Returns the outcome of a request, and cancels the request if it has not been executed.
+     *
+     * @param at the context of the command
+     * @param transaction the transaction of the command
+     * @param id the id of the request
+     * @return the outcome
+     */
+    public Outcome<R> resolve(StateMachine.Context at, RocksTransaction transaction, RequestId id) {
+        return decide(at, transaction, id, () -> new byte[] {CANCELLED});
+    }
+
+    private Outcome<R> decide(
+            StateMachine.Context at, RocksTransaction transaction, RequestId id, Supplier<byte[]> firstAttempt) {
+        long nowMillis = at.logTime().toEpochMilli();
+        ByteBuffer times =
+                ByteBuffer.wrap(Objects.requireNonNullElse(transaction.get(PREFIX), new byte[2 * Long.BYTES]));
+        long expiredBefore = Math.max(times.getLong(), nowMillis - retentionMillis);
+        if (id.createdMillis() < expiredBefore) {
+            return new Outcome<>(State.EXPIRED, null);
+        }
+        byte[] key = key(id.createdMillis(), id.unique());
+        byte[] row = transaction.get(key);
+        if (row == null) {
+            if (id.createdMillis() - nowMillis > retentionMillis) {
+                return new Outcome<>(State.CLOCK_AHEAD, null);
+            }
+            row = firstAttempt.get(); // The action runs first, because it may roll the transaction back.
+            transaction.put(key, row);
+            deleteExpired(transaction, times.getLong(), expiredBefore);
+        }
+        return new Outcome<>(
+                row[0] == CANCELLED ? State.CANCELLED : State.EXECUTED,
+                row[0] == RESULT ? results.decode(Bytes.wrap(row, 1, row.length - 1)) : null);
+    }
+
+    /** The scan starts after the rows that are already deleted, so that it does not visit their tombstones. */
+    private static void deleteExpired(RocksTransaction transaction, long deletedBefore, long expiredBefore) {
+        UUID lowest = new UUID(0, 0);
+        List<byte[]> keys;
+        try (Stream<KeyValue> rows =
+                transaction.scan(KeyRange.between(key(deletedBefore, lowest), key(expiredBefore, lowest)))) {
+            keys = rows.limit(DELETIONS_MAX).map(KeyValue::key).toList();
+        }
+        keys.forEach(transaction::delete);
+        long resumeAt = keys.size() < DELETIONS_MAX
+                ? expiredBefore
+                : ByteBuffer.wrap(keys.get(DELETIONS_MAX - 1)).getLong(PREFIX.length);
+        transaction.put(
+                PREFIX,
+                ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(expiredBefore)
+                        .putLong(resumeAt)
+                        .array());
+    }
+
+    private static byte[] key(long millis, UUID unique) {
+        return ByteBuffer.allocate(PREFIX.length + 3 * Long.BYTES)
+                .put(PREFIX)
+                .putLong(millis)
+                .putLong(unique.getMostSignificantBits())
+                .putLong(unique.getLeastSignificantBits())
+                .array();
+    }
+}

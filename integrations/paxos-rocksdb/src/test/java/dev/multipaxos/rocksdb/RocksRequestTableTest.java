@@ -1,0 +1,64 @@
+package dev.multipaxos.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.RequestId;
+import dev.multipaxos.RequestTable.Outcome;
+import dev.multipaxos.RequestTable.State;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RocksRequestTableTest {
+    private final RocksRequestTable<String> requests = new RocksRequestTable<>(Codec.utf8(), Duration.ofSeconds(1));
+
+    private static Table.At at(long millis) {
+        return new Table.At(1, Instant.ofEpochMilli(millis));
+    }
+
+    private static RequestId id(long millis) {
+        return new RequestId(millis, new UUID(1, 2));
+    }
+
+    @Test
+    void a_request_is_executed_once_and_never_after_it_was_cancelled_or_has_expired(@TempDir Path directory)
+            throws IOException {
+        try (Table table = new Table(RocksStore.at(directory))) {
+            table.start();
+            table.write(rows ->
+                    IntStream.range(0, 6).forEach(i -> requests.executeOnce(at(9), rows, id(i), () -> "first")));
+            table.write(rows -> {
+                byte[] key = HexFormat.of()
+                        .parseHex("5f5f72657175657374732f" + "0000000000000003" + "0000000000000001"
+                                + "0000000000000002");
+                assertThat(rows.get(key)).isEqualTo(Table.bytes("\2first"));
+                assertThat(requests.executeOnce(at(9), rows, id(3), () -> "second"))
+                        .isEqualTo(new Outcome<>(State.EXECUTED, "first"));
+                assertThat(requests.resolve(at(9), rows, id(7)).state()).isEqualTo(State.CANCELLED);
+                assertThat(requests.executeOnce(at(9), rows, id(7), () -> "late")
+                                .state())
+                        .isEqualTo(State.CANCELLED);
+                assertThat(requests.resolve(at(9), rows, id(5_000)).state()).isEqualTo(State.CLOCK_AHEAD);
+            });
+            table.write(
+                    rows -> List.of(5_000, 5_001).forEach(millis -> requests.resolve(at(millis), rows, id(millis))));
+            table.write(rows -> {
+                assertThat(rows.scan(KeyRange.all()))
+                        .as("two requests and the expiry times")
+                        .hasSize(3);
+                RocksRequestTable<String> longer = new RocksRequestTable<>(Codec.utf8(), Duration.ofDays(1));
+                assertThat(longer.executeOnce(at(5_001), rows, id(3), () -> "again")
+                                .state())
+                        .isEqualTo(State.EXPIRED);
+            });
+        }
+    }
+}
