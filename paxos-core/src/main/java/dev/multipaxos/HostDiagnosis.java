@@ -16,7 +16,9 @@ final class HostDiagnosis {
     static List<Problem> of(HostStatus host) {
         List<Problem> problems = new ArrayList<>();
         // If the catalog has no leader, a separate problem reports that and already lists the unreachable hosts.
-        if (host.catalogLeader() != 0 && !host.unreachable().isEmpty()) {
+        if (host.catalogLeader() != 0
+                && !host.unreachable().isEmpty()
+                && host.catalog().membership().joining().isEmpty()) {
             problems.add(new Problem(
                     Reason.HOSTS_UNREACHABLE,
                     "hosts " + host.unreachable() + " are unreachable",

@@ -31,11 +31,21 @@ final class SharedClients {
         } catch (PaxosException | IllegalArgumentException e) {
             throw SqlErrors.cannotConnect(settings, e);
         }
-        return JdbcConnection.open(shared.client.sessions(), settings, timeoutSeconds, () -> {
-            if (release(settings, shared)) {
-                shared.client.close();
-            }
-        });
+        try {
+            return JdbcConnection.open(shared.client.sessions(), settings, timeoutSeconds, () -> {
+                if (release(settings, shared)) {
+                    shared.client.close();
+                }
+            });
+        } catch (SQLException e) {
+            // A client refuses a restored cluster for ever, so the next connection gets a new client.
+            forget(settings, shared);
+            throw e;
+        }
+    }
+
+    private static synchronized void forget(JdbcSettings settings, Shared shared) {
+        CLIENTS.remove(settings.clientKey(), shared);
     }
 
     private static synchronized Shared acquire(JdbcSettings settings) {
@@ -47,7 +57,10 @@ final class SharedClients {
 
     /** {@return whether the client has no connections left} */
     private static synchronized boolean release(JdbcSettings settings, Shared shared) {
-        return --shared.connections == 0 && CLIENTS.remove(settings.clientKey(), shared);
+        if (--shared.connections == 0) {
+            forget(settings, shared);
+        }
+        return shared.connections == 0;
     }
 
     static synchronized int count() {

@@ -21,6 +21,7 @@ import dev.multipaxos.sql.transfer.BackupExporter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -258,9 +259,11 @@ public final class SqlDatabase implements AutoCloseable {
         private final SqlStateMachine machine;
         private final PaxosNode.Builder<Request, Answer> node;
         private Timeouts timeouts = Timeouts.DEFAULTS;
+        private final Path directory;
         private boolean started;
 
         private Builder(Path directory) {
+            this.directory = directory;
             this.machine = new SqlStateMachine(directory.resolve("sql"));
             this.node = PaxosNode.builder(machine, SqlCodec.REQUESTS, SqlCodec.ANSWERS)
                     .storage(FileStorage.at(directory.resolve("log")))
@@ -287,6 +290,11 @@ public final class SqlDatabase implements AutoCloseable {
          * @return this builder
          */
         public Builder cluster(String name, List<String> addresses, String ownAddress) {
+            if (Files.exists(directory.resolve("IDENTITY")) && !Files.exists(directory.resolve("sql"))) {
+                throw new PaxosException.InvalidConfiguration(List.of(directory
+                        + " contains the files of a node, which a SQL member expects in " + directory.resolve("log")
+                        + ". Move the files there, or restore the backup to that directory"));
+            }
             node.cluster(name, addresses, ownAddress);
             return this;
         }

@@ -210,13 +210,12 @@ class AutomaticBootstrapTest {
 
         lost.close();
         PaxosHost successor = startHost(addresses, 2, directory);
+        CompletableFuture<Long> early = successor.group(COUNTERS, "a").propose(0L);
 
-        await(
-                Duration.ofMinutes(1),
-                () -> !first.status().hosts().contains(lost.status().host()));
-        assertThat(first.status().hosts())
+        await(Duration.ofMinutes(1), () -> successor.status().health().isReady());
+        assertThat(successor.status().hosts())
                 .hasSize(3)
                 .contains(successor.assignedId().join());
-        assertThat(successor.group(COUNTERS, "a").propose(0L).join()).isEqualTo(7);
+        assertThat(early.join()).isEqualTo(7);
     }
 }

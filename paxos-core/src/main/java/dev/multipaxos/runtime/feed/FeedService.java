@@ -211,7 +211,7 @@ public final class FeedService {
                             ? FeedResponse.failed(
                                     FeedResponse.Outcome.TRUNCATED,
                                     "no member has the changes from slot " + request.slot()
-                                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
+                                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. A restore drops the log before its snapshot. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
                             : unavailable("this member does not have the changes from slot " + request.slot()
                                     + ". Members " + undecided
                                     + " may have them, but are unreachable, lagging or below feature level 10"));

@@ -334,7 +334,8 @@ public final class GroupAssembly {
                 identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
         feed = feed(metadata);
         clients.setFeed(feed::serve);
-        automaticJoin = start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata);
+        automaticJoin =
+                start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata, addresses);
         if (!start.address().isEmpty()) {
             String cluster = start.cluster().isEmpty() ? identity.founding().name() : start.cluster();
             clients.setDiscovery(new DiscoveryService(

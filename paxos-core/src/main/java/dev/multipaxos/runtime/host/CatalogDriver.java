@@ -21,6 +21,7 @@ import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
@@ -207,8 +208,9 @@ final class CatalogDriver implements PooledGroup {
                 announce();
             }
         }
-        if (isCurrent && node.assembly().automaticJoin() != null) {
-            retirePredecessors(register);
+        AutomaticJoin join = node.assembly().automaticJoin();
+        if (isCurrent && join != null && !join.progress().isEmpty()) {
+            retirePredecessors(join);
         }
         if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
             survey.scheduleAfterPush();
@@ -227,7 +229,7 @@ final class CatalogDriver implements PooledGroup {
         }
         Members members = Members.by(node::changeMembers);
         if (!register.isMember(host.self()) && !register.isRemoved(host.self())) {
-            change = node.assembly().automaticJoin() == null ? members.add(host.self()) : null;
+            change = join == null ? members.add(host.self()) : null;
         } else if (node.replica().isLeader()) {
             host.catalog().hosts().stream()
                     .filter(one -> one.retired()
@@ -239,18 +241,14 @@ final class CatalogDriver implements PooledGroup {
     }
 
     /** Retires the hosts whose address this host has taken over, so that their groups get new replicas. */
-    private void retirePredecessors(Register register) {
+    private void retirePredecessors(AutomaticJoin join) {
         if (reporting > 0 || !reports.isEmpty() || loop.nowNanos() - retiredNanos < RETIRE_RETRY_NANOS) {
             return;
         }
         retiredNanos = loop.nowNanos();
-        for (int other : node.assembly().addresses().sharingAddressWith(host.self())) {
+        for (int other : join.predecessors()) {
             HostEntry entry = host.catalog().host(other);
-            if (other < host.self()
-                    && !node.identity().isFounder(host.self())
-                    && register.members().contains(other)
-                    && !node.gate().connected().contains(other)
-                    && (entry == null || !entry.retired())) {
+            if (!node.gate().connected().contains(other) && (entry == null || !entry.retired())) {
                 report(new CatalogCommand.Retire(other, ableHosts()));
             }
         }

@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -354,7 +355,8 @@ public final class HostCalls {
         long deadlineNanos = deadlineNanos(deadline);
         BooleanSupplier isDecided = () -> {
             HostedGroup<S, C, R> group = find(type, name);
-            return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
+            return (!isPlacedHere(type, name) && !isJoining())
+                    || (group != null && (group.running() != null || group.failure() != null));
         };
         // A lagging local catalog may still list an earlier group of this name. Only an up-to-date catalog can
         // therefore show that the group does not run here.
@@ -417,7 +419,16 @@ public final class HostCalls {
                                     ? "; it waits for the data of a restore. If that restore was interrupted, run it again"
                                     : "; a group that is new on this host waits for a majority of all hosts"));
         }
-        throw notHere(type, name);
+        throw isJoining()
+                ? new PaxosException.Unavailable("the deadline passed while host " + host.self()
+                        + " was joining its cluster; it has no replica of group \"" + name + "\" yet")
+                : notHere(type, name);
+    }
+
+    /** {@return whether this host may still get the groups of a host that it replaces} */
+    private boolean isJoining() {
+        AutomaticJoin join = host.catalogNode().assembly().automaticJoin();
+        return join != null && !join.progress().isEmpty();
     }
 
     /** {@return the exception for a group that the catalog does not place on this host} */

@@ -8,8 +8,11 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,7 @@ public final class AutomaticJoin {
     private final NodeIdentity identity;
     private final Replica replica;
     private final MemberChanges changes;
+    private final AddressBook addresses;
     private final MetadataProposer leader;
     private final SplittableRandom ids;
     private @Nullable ChangeCall call;
@@ -31,7 +35,13 @@ public final class AutomaticJoin {
     private long requestedNanos;
     private volatile String progress;
 
-    public AutomaticJoin(NodeIdentity identity, Replica replica, MemberChanges changes, MetadataProposer leader) {
+    public AutomaticJoin(
+            NodeIdentity identity,
+            Replica replica,
+            MemberChanges changes,
+            MetadataProposer leader,
+            AddressBook addresses) {
+        this.addresses = addresses;
         this.identity = identity;
         this.replica = replica;
         this.changes = changes;
@@ -49,7 +59,18 @@ public final class AutomaticJoin {
         Register register = replica.register();
         Configuration former = register.former();
         return register.isRemoved(identity.node())
-                || (former == null ? register.members() : former).contains(identity.node());
+                || ((former == null ? register.members() : former).contains(identity.node())
+                        && predecessors().isEmpty());
+    }
+
+    /** {@return the hosts whose address this host has taken over, and which the cluster still needs} */
+    public List<Integer> predecessors() {
+        int self = identity.node();
+        return identity.group() != BootstrapConfig.CATALOG || identity.isFounder(self)
+                ? List.of()
+                : addresses.sharingAddressWith(self).stream()
+                        .filter(other -> other < self && replica.register().isMember(other))
+                        .toList();
     }
 
     /** Called periodically. */
@@ -57,7 +78,11 @@ public final class AutomaticJoin {
         if (progress.isEmpty() || hasJoined()) {
             progress = "";
         } else if (replica.register().isMember(identity.node())) {
-            progress = describe("the membership change is not settled");
+            progress = describe(
+                    predecessors().isEmpty()
+                            ? "the membership change is not settled"
+                            : "the groups of hosts " + predecessors()
+                                    + ", which had this address, are getting new replicas");
         } else if (!leader.problem().isEmpty()) {
             if (call != null && replica.leader() != 0) {
                 call.cancel(); // An earlier version would add this node without removing its predecessor.
@@ -89,6 +114,6 @@ public final class AutomaticJoin {
     }
 
     private String describe(String why) {
-        return "it has id " + identity.node() + " and is not a member yet" + (why.isEmpty() ? "" : ": " + why);
+        return "it has id " + identity.node() + " and has not finished joining" + (why.isEmpty() ? "" : ": " + why);
     }
 }

@@ -184,7 +184,8 @@ public final class BootstrapBarrier {
                 Reason.REMOVED,
                 "node " + node + " was removed from the cluster: it is no longer needed, and its directory can"
                         + " be deleted. Remove the service that starts it. To use the machine again,"
-                        + " start it with join(…), an empty directory and a new node id, and then add" + " that node."
+                        + " start it with join(…), an empty directory and a new node id, and then add"
+                        + " that node. With cluster(…), an empty directory is enough to join again."
                         + detail);
     }
 

@@ -100,7 +100,13 @@ final class DiscoveryRules {
             return new Wait(initialized.keySet()
                     + " belong to different clusters with the same name. Stop the nodes of the wrong cluster");
         }
-        int founder = unusedFounderId(BootstrapConfigCodec.decode(record));
+        BootstrapConfig config = BootstrapConfigCodec.decode(record);
+        if (config.origin() != null && initialized.values().stream().noneMatch(Initialized::votes)) {
+            return new Wait(
+                    "the cluster at " + initialized.keySet()
+                            + " was restored and is waiting for its initial members. Restore the backup on every machine that was listed in the restore");
+        }
+        int founder = unusedFounderId(config);
         return founder == 0 ? join() : new Bootstrap(founder, record, false);
     }
 
