@@ -93,6 +93,11 @@
       <artifactId>japicmp</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-test-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- PublicApiTest reads the classes of every published module, so all must be built first -->
     <dependency>
       <groupId>dev.multipaxos</groupId>

@@ -3,7 +3,6 @@ package com.example.boxoffice;
 import com.example.boxoffice.Request.Action;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Member;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.util.Locale;
 
@@ -19,8 +18,7 @@ public final class Client {
         }
         Action action = Action.valueOf(args[0].toUpperCase(Locale.ROOT));
         Request request = new Request(action, args[1], asks ? "" : args[2]);
-        String[] servers =
-                Server.members().members().stream().map(Member::address).toArray(String[]::new);
+        String[] servers = Server.addresses().toArray(String[]::new);
         try (PaxosClient<Request, String> client = PaxosClient.builder(Request.CODEC, Codec.utf8())
                 .servers(servers)
                 .start()) {

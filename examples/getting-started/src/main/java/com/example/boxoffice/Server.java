@@ -2,21 +2,21 @@ package com.example.boxoffice;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
-/** Runs the member whose id is the argument. {@code -Dmembers=} overrides the default member list. */
+/** Runs one member. The argument selects its address from the list, which {@code -Daddresses=} overrides. */
 public final class Server {
 
     private static final int VERSION = 1; // increment it whenever a release changes how requests are executed
 
-    static Membership members() {
-        return Membership.of(System.getProperty("members", "1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003")
+    static List<String> addresses() {
+        return List.of(System.getProperty("addresses", "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003")
                 .split(","));
     }
 
@@ -25,11 +25,12 @@ public final class Server {
             System.err.println("usage: java -jar box-office.jar MEMBER, which is 1, 2 or 3");
             System.exit(2);
         }
-        int id = Integer.parseInt(args[0]);
+        int number = Integer.parseInt(args[0]);
+        String ownAddress = addresses().get(number - 1);
         PaxosNode<Request, String> node = PaxosNode.builder(new BoxOffice(), Request.CODEC, Codec.utf8())
                 .version(VERSION)
-                .member(id, members())
-                .storage(FileStorage.at(Path.of("data", "member-" + id)))
+                .cluster("box-office", addresses(), ownAddress)
+                .storage(FileStorage.at(Path.of("data", "member-" + number)))
                 .transport(NettyTransport.tcp())
                 .listener(new NodeListener() {
                     @Override
@@ -43,7 +44,7 @@ public final class Server {
         int sold = node.reader(BoxOffice.class)
                 .read(Consistency.LINEARIZABLE, BoxOffice::sold, Duration.ofDays(1)) // waits for a leader
                 .join();
-        System.out.println("member " + id + " is ready, tickets sold: " + sold + ", process: "
+        System.out.println("member " + number + " is ready, tickets sold: " + sold + ", process: "
                 + ProcessHandle.current().pid());
     }
 }

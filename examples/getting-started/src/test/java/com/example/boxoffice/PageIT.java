@@ -26,7 +26,6 @@ import java.util.jar.Manifest;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import javax.tools.ToolProvider;
@@ -60,8 +59,8 @@ class PageIT {
                     "if (at.version() < 2 && ticket != null && ticket.guest().equals(request.guest())) {"));
 
     private final Output output = new Output();
-    private final Map<Integer, Process> members = new HashMap<>(); // by id
-    private final String addresses = "-Dmembers=" + freeAddresses();
+    private final Map<Integer, Process> members = new HashMap<>(); // by number
+    private final String addresses = "-Daddresses=" + freeAddresses();
     private final Set<Integer> stopped = new HashSet<>();
 
     @TempDir
@@ -81,7 +80,7 @@ class PageIT {
             libraries.forEach(this::copy);
         }
         String page = Files.readString(PAGE);
-        Map<String, Integer> processesOnPage = new HashMap<>(); // maps the page's process ids to member ids
+        Map<String, Integer> processesOnPage = new HashMap<>(); // maps the page's process ids to members
         PROCESS.matcher(page)
                 .results()
                 .forEach(shown -> processesOnPage.put(shown.group(2), Integer.valueOf(shown.group(1))));
@@ -100,7 +99,8 @@ class PageIT {
                     }
                     isBuilt = true;
                 }
-                ran = lines.stream().allMatch(line -> line.matches("(java|kill|mkdir version|cp -r target/).*"));
+                ran = lines.stream()
+                        .allMatch(line -> line.matches("(java|kill|mkdir version|cp -r target/|rm -r data/).*"));
                 for (String line : ran ? lines : List.<String>of()) {
                     execute(List.of(line.split(" ")), processesOnPage);
                 }
@@ -213,8 +213,8 @@ class PageIT {
             for (int i = 0; i < MEMBERS; i++) {
                 held.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
             }
-            String free = IntStream.rangeClosed(1, MEMBERS)
-                    .mapToObj(id -> id + "=127.0.0.1:" + held.get(id - 1).getLocalPort())
+            String free = held.stream()
+                    .map(socket -> "127.0.0.1:" + socket.getLocalPort())
                     .collect(Collectors.joining(","));
             for (ServerSocket socket : held) {
                 socket.close();

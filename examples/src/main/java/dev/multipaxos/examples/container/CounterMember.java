@@ -8,31 +8,27 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.examples.counter.HelloCounter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
 /**
  * A member of a replicated counter that is meant to run under a service manager or Kubernetes. It reads its
- * configuration from environment variables, serves health probes over HTTP, and shuts down on SIGTERM. See {@code
- * docs/guide/containers.md}.
- *
- * <table> <caption>Environment variables</caption> <tr><td>{@code POD_NAME}</td><td>{@code counter-0} for member 1,
- * {@code counter-1} for member 2, …</td></tr> <tr><td>{@code MEMBERS}</td><td>the member list, such as {@code
- * 1=counter-0.counter:7001,…}</td></tr> <tr><td>{@code LISTEN}</td><td>the address on which this member listens for
- * other members, such as {@code 0.0.0.0:7001}</td></tr> <tr><td>{@code HTTP}</td><td>the address on which this member
- * listens for probes and callers, such as {@code 0.0.0.0:8080}</td></tr> <tr><td>{@code DATA}</td><td>the data
- * directory</td></tr> </table>
+ * configuration from environment variables, serves health probes over HTTP, and shuts down on SIGTERM. {@code
+ * docs/guide/containers.md} lists the variables.
  */
 public final class CounterMember {
     private final PaxosNode<Long, Long> node;
@@ -50,14 +46,15 @@ public final class CounterMember {
     public static void main(String[] args) throws IOException {
         System.setProperty("kv.log", "INFO"); // logback.xml reads this, so set it before any logging.
         HttpServer http = HttpServer.create(address(variable("HTTP")), 0);
-        String pod = variable("POD_NAME");
-        int id = Integer.parseInt(pod.substring(pod.lastIndexOf('-') + 1)) + 1; // member ids start at 1
-        Membership membership = Membership.of(variable("MEMBERS").split(","));
-        PaxosNode<Long, Long> node = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64())
-                .member(id, membership)
-                .bind(variable("LISTEN")) // the pod's own name may not resolve yet
-                .storage(FileStorage.at(Path.of(variable("DATA"))))
-                .transport(NettyTransport.tcp())
+        PaxosNode.Builder<Long, Long> builder = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64());
+        if (isSet("CLUSTER")) {
+            builder.cluster(variable("CLUSTER"), List.of(values("ADDRESSES")), variable("OWN_ADDRESS"));
+        } else {
+            useFixedId(builder);
+        }
+        PaxosNode<Long, Long> node = builder.bind(variable("LISTEN")) // the pod's own name may not resolve yet
+                .storage(storage())
+                .transport(transport())
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
@@ -67,6 +64,38 @@ public final class CounterMember {
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close)); // for SIGTERM
         new CounterMember(node).serve(http);
+    }
+
+    private static void useFixedId(PaxosNode.Builder<Long, Long> builder) {
+        if (!isSet("MEMBERS")) {
+            throw new IllegalArgumentException("set the environment variables CLUSTER, ADDRESSES and OWN_ADDRESS");
+        }
+        String pod = variable("POD_NAME");
+        int id = Integer.parseInt(pod.substring(pod.lastIndexOf('-') + 1)) + 1; // member ids start at 1
+        builder.member(id, Membership.of(values("MEMBERS")));
+    }
+
+    private static FileStorage storage() {
+        FileStorage storage = FileStorage.at(Path.of(variable("DATA")));
+        return isSet("SEGMENT_BYTES") ? storage.withSegmentBytes(Integer.parseInt(variable("SEGMENT_BYTES"))) : storage;
+    }
+
+    private static NettyTransport transport() {
+        if (!isSet("TLS_DIRECTORY") && !isSet("TLS_MEMBERS") && !isSet("TLS_CLIENTS")) {
+            return NettyTransport.tcp();
+        }
+        Path files = Path.of(variable("TLS_DIRECTORY"));
+        Tls tls = Tls.pem(files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"))
+                .withMembers(values("TLS_MEMBERS"));
+        return NettyTransport.tls(isSet("TLS_CLIENTS") ? tls.withClients(values("TLS_CLIENTS")) : tls);
+    }
+
+    private static boolean isSet(String name) {
+        return System.getenv(name) != null;
+    }
+
+    private static String[] values(String name) {
+        return variable(name).split(",");
     }
 
     private static String variable(String name) {
@@ -124,7 +153,8 @@ public final class CounterMember {
 
     /** Responds to a probe, which checks only the status code. The body is for operators. */
     private void respondToProbe(HttpExchange exchange, boolean isSo) throws IOException {
-        answer(exchange, isSo ? 200 : 503, node.status());
+        NodeStatus status = node.status();
+        answer(exchange, isSo ? 200 : 503, status + "\n" + status.health());
     }
 
     private static void answer(HttpExchange exchange, int code, Object text) throws IOException {

@@ -35,14 +35,12 @@ class ManifestIT {
         Object container = at(objects, "StatefulSet", "spec", "template", "spec", "containers", "0");
 
         assertThat(text(objects, "Service " + service, "spec", "clusterIP")).isEqualTo("None");
-        String members = list(container, "env").stream()
-                .filter(variable -> text(variable, "name").equals("MEMBERS"))
-                .map(variable -> text(variable, "value"))
-                .findAny()
-                .orElseThrow();
+        assertThat(variable(container, "OWN_ADDRESS")).isEqualTo("$(POD_NAME)." + service + ":7001");
+        assertThat(variable(container, "TLS_MEMBERS")).isEqualTo(text(objects, "Certificate", "spec", "dnsNames", "0"));
+        String members = variable(container, "ADDRESSES");
         assertThat(Arrays.asList(members.split(",")))
                 .isEqualTo(IntStream.range(0, replicas)
-                        .mapToObj(pod -> (pod + 1) + "=" + name + "-" + pod + "." + service + ":7001")
+                        .mapToObj(pod -> name + "-" + pod + "." + service + ":7001")
                         .toList());
         List<String> ports = list(container, "ports").stream()
                 .map(port -> text(port, "name"))
@@ -50,6 +48,14 @@ class ManifestIT {
         for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
             assertThat(text(container, probe, "httpGet", "port")).as(probe).isIn(ports);
         }
+    }
+
+    private static String variable(Object container, String name) {
+        return list(container, "env").stream()
+                .filter(variable -> text(variable, "name").equals(name))
+                .map(variable -> text(variable, "value"))
+                .findAny()
+                .orElseThrow();
     }
 
     /** {@return the objects of the manifest, keyed by kind; the key of a service also contains its name} */

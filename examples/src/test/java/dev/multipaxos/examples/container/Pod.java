@@ -1,0 +1,160 @@
+package dev.multipaxos.examples.container;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link CounterMember} process with a stable address and a volume. It runs from the packaged jar, because class-data
+ * sharing does not support directories on the class path. The test's thread owns a pod, but a shutdown hook may kill
+ * it.
+ */
+final class Pod {
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final String MEMBER_NAMES = "counter-*.counter";
+    static final String CLIENT_NAME = "writer.clients";
+
+    private static final Path JAR = Path.of("target", "examples.jar").toAbsolutePath();
+    private static final int TERMINATED = 128 + 15; // exit code after SIGTERM
+
+    /** An HTTP response. The code is 0 if the request failed. */
+    record Response(int code, String body) {}
+
+    private final Path directory;
+    private final String address;
+    private final String httpAddress;
+    private final String sharingOption;
+    private volatile @Nullable Process process; // null while the pod is meant to be down
+    private int logOffset;
+
+    /** Configures a pod whose directory already contains the TLS files. */
+    Pod(Path directory, String address, String httpAddress, String sharingOption) {
+        this.directory = directory;
+        this.address = address;
+        this.httpAddress = httpAddress;
+        this.sharingOption = sharingOption;
+    }
+
+    String address() {
+        return address;
+    }
+
+    Path volume() {
+        return directory.resolve("data");
+    }
+
+    void start(List<String> addresses) throws IOException {
+        report("starts");
+        Files.createDirectories(volume());
+        logOffset = fullLog().length();
+        ProcessBuilder builder = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx128m",
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:-UsePerfData",
+                        sharingOption,
+                        "-cp",
+                        JAR.toString(),
+                        CounterMember.class.getName())
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
+        Map<String, String> variables = builder.environment();
+        variables.put("CLUSTER", "counter");
+        variables.put("ADDRESSES", String.join(",", addresses));
+        variables.put("OWN_ADDRESS", address);
+        variables.put("LISTEN", address);
+        variables.put("HTTP", httpAddress);
+        variables.put("DATA", volume().toString());
+        variables.put("SEGMENT_BYTES", Integer.toString(1 << 20));
+        variables.put("TLS_DIRECTORY", directory.toString());
+        variables.put("TLS_MEMBERS", MEMBER_NAMES);
+        variables.put("TLS_CLIENTS", CLIENT_NAME);
+        process = builder.start();
+    }
+
+    void kill() {
+        if (process != null) {
+            report("gets SIGKILL");
+            process.destroyForcibly().onExit().join();
+            process = null;
+        }
+    }
+
+    void terminate() throws InterruptedException {
+        report("gets SIGTERM");
+        Process running = Objects.requireNonNull(process);
+        running.destroy();
+        assertThat(running.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                .as("%s exits", this)
+                .isTrue();
+        assertThat(running.exitValue()).as("the exit code of %s", this).isEqualTo(TERMINATED);
+        process = null;
+    }
+
+    void loseVolume() throws IOException {
+        kill();
+        report("loses its volume");
+        Files.move(volume(), Files.createTempDirectory(directory, "lost").resolve("data"));
+    }
+
+    void assertNotCrashed() throws IOException {
+        if (process != null && !process.isAlive()) {
+            throw new AssertionError(this + " exited with code " + process.exitValue() + ":\n" + log());
+        }
+    }
+
+    Response get(String path) {
+        try {
+            HttpURLConnection connection = (HttpURLConnection)
+                    URI.create("http://" + httpAddress + path).toURL().openConnection(Proxy.NO_PROXY);
+            connection.setReadTimeout((int) TIMEOUT.toMillis());
+            connection.setRequestProperty("Connection", "close");
+            int code = connection.getResponseCode();
+            try (InputStream body = code == 200 ? connection.getInputStream() : connection.getErrorStream()) {
+                return new Response(code, new String(body.readAllBytes(), UTF_8).strip());
+            }
+        } catch (IOException e) {
+            return new Response(0, e.toString());
+        }
+    }
+
+    /** {@return the output since the latest start} */
+    String log() throws IOException {
+        return fullLog().substring(logOffset);
+    }
+
+    private String fullLog() throws IOException {
+        // Unlike Files.readString, this tolerates a character that is only partly written.
+        return Files.exists(logFile()) ? new String(Files.readAllBytes(logFile()), UTF_8) : "";
+    }
+
+    private Path logFile() {
+        return directory.resolve("log");
+    }
+
+    private void report(String event) {
+        System.out.println(LocalTime.now(ZoneId.systemDefault()) + " " + directory.getFileName() + " " + event);
+    }
+
+    @Override
+    public String toString() {
+        return "the pod in " + directory;
+    }
+}

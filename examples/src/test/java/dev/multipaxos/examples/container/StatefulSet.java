@@ -1,0 +1,107 @@
+package dev.multipaxos.examples.container;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.transport.netty.MemberList;
+import dev.multipaxos.transport.netty.PaxosClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/** Pods with machine certificates, and a client that is configured with the addresses of the initial pods. */
+final class StatefulSet implements AutoCloseable {
+    private final Path directory;
+    private final String sharingOption;
+    private final CertificateAuthority authority;
+    private final List<Pod> pods = new CopyOnWriteArrayList<>();
+    private final Thread shutdownHook = new Thread(() -> pods.forEach(Pod::kill));
+    private final PaxosClient<Long, Long> client;
+
+    /** Creates the pods without starting them. {@code sharingOption} is their JVM option for class-data sharing. */
+    StatefulSet(Path directory, int replicas, String sharingOption) throws IOException, InterruptedException {
+        this.directory = directory;
+        this.sharingOption = sharingOption;
+        authority = new CertificateAuthority(directory);
+        addPods(replicas);
+        client = PaxosClient.builder(Codec.int64(), Codec.int64())
+                .servers(addresses().toArray(String[]::new))
+                .tls(authority.issue("client", Pod.CLIENT_NAME).withMembers(Pod.MEMBER_NAMES))
+                .deadline(Pod.TIMEOUT)
+                .start();
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+    }
+
+    /** Returns new pods, which are not started. The other pods get the longer address list at their next start. */
+    List<Pod> addPods(int count) throws IOException, InterruptedException {
+        List<String> free = Ports.freeAddresses(2 * count);
+        for (int i = 0; i < count; i++) {
+            String name = "counter-" + pods.size();
+            Path home = Files.createDirectory(directory.resolve(name));
+            authority.issue(name + "/tls", name + ".counter");
+            Files.move(home.resolve("tls.pem"), home.resolve("tls.crt"));
+            Files.copy(directory.resolve("ca.pem"), home.resolve("ca.crt"));
+            pods.add(new Pod(home, free.get(i), free.get(count + i), sharingOption));
+        }
+        return pods().subList(pods.size() - count, pods.size());
+    }
+
+    List<Pod> pods() {
+        return List.copyOf(pods);
+    }
+
+    PaxosClient<Long, Long> client() {
+        return client;
+    }
+
+    void start(Pod pod) throws IOException {
+        pod.start(addresses());
+    }
+
+    /** {@return a wait that fails as soon as any pod exits by itself} */
+    ConditionFactory await(String condition) {
+        return Awaitility.await(condition)
+                .atMost(Pod.TIMEOUT)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .failFast(() -> {
+                    for (Pod pod : pods) {
+                        pod.assertNotCrashed();
+                    }
+                });
+    }
+
+    void awaitOk(Pod pod, String path) {
+        await(path + " of " + pod).until(() -> pod.get(path), response -> response.code() == 200);
+    }
+
+    /** Waits until every pod is ready, each pod is exactly one member, and any of them can be stopped. */
+    void awaitHealthy() {
+        pods.forEach(pod -> awaitOk(pod, "/ready"));
+        await("one member per pod in " + directory).untilAsserted(() -> {
+            MemberList list = client.listMembers().join();
+            assertThat(list.members().stream().map(list.addresses()::get))
+                    .containsExactlyInAnyOrderElementsOf(addresses());
+        });
+        awaitOk(pods.get(0), "/whole");
+    }
+
+    private List<String> addresses() {
+        return pods.stream().map(Pod::address).toList();
+    }
+
+    @Override
+    public void close() {
+        pods.forEach(Pod::kill);
+        client.close();
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+    }
+}
