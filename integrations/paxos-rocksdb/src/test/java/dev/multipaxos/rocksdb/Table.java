@@ -119,7 +119,8 @@ class Table extends RocksStateMachine<String, String> {
     static void corrupt(Path directory, String suffix) throws IOException {
         Path largest = Directories.files(directory).stream()
                 .filter(file -> file.toString().endsWith(suffix))
-                .filter(file -> String.valueOf(file.getName(file.getNameCount() - 2)).startsWith("db-"))
+                .filter(file ->
+                        String.valueOf(file.getName(file.getNameCount() - 2)).startsWith("db-"))
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
                 .orElseThrow();
         try (RandomAccessFile file = new RandomAccessFile(largest.toFile(), "rw")) {
