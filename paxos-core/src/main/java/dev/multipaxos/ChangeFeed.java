@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChangeFeed<C> {
     /** The amount of log that a cursor keeps by default: 1 GiB. */
-    public static final long RETAINED_BYTES = 1L << 30;
+    public static final long RETAINED_BYTES = GroupMetadata.RETAINED_BYTES;
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
@@ -117,7 +117,7 @@ public final class ChangeFeed<C> {
     private final Carrier carrier;
     private final Codec<C> codec;
     private final Duration deadline;
-    private final long retainedBytes;
+    private final long retainedBytes; // 0 keeps a cursor's present limit
 
     private ChangeFeed(Carrier carrier, Codec<C> codec, Duration deadline, long retainedBytes) {
         this.carrier = carrier;
@@ -136,11 +136,12 @@ public final class ChangeFeed<C> {
      * @return the feed
      */
     public static <C> ChangeFeed<C> by(Carrier carrier, Codec<C> codec, Duration deadline) {
-        return new ChangeFeed<>(carrier, codec, deadline, RETAINED_BYTES);
+        return new ChangeFeed<>(carrier, codec, deadline, 0);
     }
 
     /**
-     * Sets the limit that {@link #openCursor} and {@link #subscribe} give to a cursor.
+     * Sets the limit that {@link #openCursor} and {@link #subscribe} give to a cursor. Without this call, an existing
+     * cursor keeps its limit.
      *
      * @param bytes the amount of log that each member keeps for the cursor, at least 64 KiB
      * @return a feed with that limit

@@ -26,7 +26,7 @@ public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, i
     public enum Kind {
         /** Assigns a node id that is greater than {@code number} and than every id assigned before. */
         ASSIGN_ID(1),
-        /** Creates a cursor unless it exists, and sets its limit to {@code number} bytes. */
+        /** Creates a cursor unless it exists, and sets its limit to {@code number} bytes unless that is 0. */
         OPEN_CURSOR(2),
         /** Moves a cursor forward. */
         COMMIT_CURSOR(3),

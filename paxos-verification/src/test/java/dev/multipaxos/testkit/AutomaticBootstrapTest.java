@@ -208,11 +208,16 @@ class AutomaticBootstrapTest {
         PaxosHost lost = startHost(addresses, 2, directory);
         assertThat(created.join().propose(7L).join()).isEqualTo(7);
 
+        await(
+                Duration.ofMinutes(1),
+                () -> hosts.stream().allMatch(host -> host.status().health().isReady()));
+        hosts.forEach(host -> host.group(COUNTERS, "a").propose(0L).join());
         lost.close();
         PaxosHost successor = startHost(addresses, 2, directory);
         CompletableFuture<Long> early = successor.group(COUNTERS, "a").propose(0L);
 
         await(Duration.ofMinutes(1), () -> successor.status().health().isReady());
+        successor.liveStores().join(); // This read waits until the host has applied the catalog.
         assertThat(successor.status().hosts())
                 .hasSize(3)
                 .contains(successor.assignedId().join());

@@ -160,6 +160,7 @@ class ChangeFeedTest {
             cluster.join(4, cluster.address(1)).members().add(4).future().join();
 
             ChangeFeed<Long> feed = cluster.node(4).changeFeed();
+            assertThat(feed.openCursor("small").join().retainedBytesMax()).isEqualTo(64 << 10);
             assertThat(feed.cursors().join()).extracting(Cursor::isOverLimit).containsExactly(false, true);
             assertThat(cluster.counter(4).restored).isPositive();
             assertThat(readAll(feed, large.position()).stream()

@@ -20,6 +20,9 @@ public final class GroupMetadata {
     /** The maximum number of cursors of a group. */
     public static final int CURSORS_MAX = 64;
 
+    /** The limit of a cursor that is created without one. */
+    public static final long RETAINED_BYTES = 1L << 30;
+
     /** The approximate size of a slot's records in the journal, without the commands. */
     private static final int SLOT_OVERHEAD_BYTES = 64;
 
@@ -69,12 +72,13 @@ public final class GroupMetadata {
                 lastNodeId = (int) Math.min(Math.max(lastNodeId, update.number()), Integer.MAX_VALUE - 1) + 1;
             case OPEN_CURSOR -> {
                 if (named != null) {
-                    named.stored = named.stored.limitedTo(update.number());
+                    named.stored = update.number() == 0 ? named.stored : named.stored.limitedTo(update.number());
                 } else if (cursors.size() < CURSORS_MAX) {
+                    long limit = update.number() == 0 ? RETAINED_BYTES : update.number();
                     cursors.put(
                             update.name(),
-                            new OpenCursor(new StoredCursor(
-                                    update.name(), update.cursorId(), slot, 0, update.number(), List.of())));
+                            new OpenCursor(
+                                    new StoredCursor(update.name(), update.cursorId(), slot, 0, limit, List.of())));
                 }
             }
             case COMMIT_CURSOR -> {

@@ -66,6 +66,8 @@ public final class ClusterDiscovery {
     private final DiscoveryRequests requests;
     private final long begunNanos;
     private final Map<String, CompletableFuture<DiscoveryRequests.Outcome>> round = new TreeMap<>();
+    private long polledNanos;
+    private long listenedNanos;
     private boolean isInRound;
     private long roundNanos; // when the current round began, or when the next one is due
     private @Nullable CompletableFuture<DiscoveryRequests.Outcome> idRequest;
@@ -92,6 +94,7 @@ public final class ClusterDiscovery {
         this.requests = new DiscoveryRequests(transport, settings.group());
         this.begunNanos = System.nanoTime();
         this.roundNanos = begunNanos;
+        this.polledNanos = begunNanos;
     }
 
     /** {@return why the node is still waiting} Any thread may call this. */
@@ -118,6 +121,8 @@ public final class ClusterDiscovery {
     /** {@return the identity; null while the node must wait} */
     @Nullable
     Identity poll(long nowNanos) throws WireException {
+        listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN); // A paused process does not listen.
+        polledNanos = nowNanos;
         CompletableFuture<DiscoveryRequests.Outcome> requested = idRequest;
         if (requested != null) {
             return requested.isDone() ? onId(requested.join()) : null;
@@ -153,7 +158,7 @@ public final class ClusterDiscovery {
             }
             idRequest = requests.send(join.address(), true);
         } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
-            if (!bootstrap.isFirst() || nowNanos - begunNanos >= LISTEN_NANOS) {
+            if (!bootstrap.isFirst() || listenedNanos >= LISTEN_NANOS) {
                 LOG.info(
                         "{} {} bootstraps the new cluster {} with {}",
                         settings.kind(),

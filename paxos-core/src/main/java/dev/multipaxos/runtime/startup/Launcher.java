@@ -122,14 +122,17 @@ public final class Launcher<T> {
     /** {@return the identity; null if the start was cancelled} */
     private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search)
             throws WireException {
-        long warningNanos = System.nanoTime() + FIRST_WARNING_NANOS;
+        long warnedNanos = System.nanoTime();
+        String warned = "";
         while (!isCancelled) {
             long nowNanos = System.nanoTime();
             ClusterDiscovery.Identity identity = search.poll(nowNanos);
             if (identity != null) {
                 return identity;
-            } else if (nowNanos - warningNanos >= 0) {
-                warningNanos = nowNanos + WARNING_INTERVAL_NANOS;
+            } else if (nowNanos - warnedNanos
+                    >= (search.reason().equals(warned) ? WARNING_INTERVAL_NANOS : FIRST_WARNING_NANOS)) {
+                warnedNanos = nowNanos;
+                warned = search.reason();
                 LoggerFactory.getLogger(Launcher.class)
                         .warn("the {} is waiting for its cluster: {}", kind, search.reason());
             }

@@ -49,6 +49,7 @@ public record FeedRequest(@Nullable MetadataUpdate update, long slot, int index,
                 && (update.kind() == MetadataUpdate.Kind.ASSIGN_ID
                         || proto.getUpdate().getNameBytes().size() > NAME_BYTES_MAX
                         || (update.kind() == MetadataUpdate.Kind.OPEN_CURSOR
+                                && update.number() != 0
                                 && update.number() < RETAINED_BYTES_MIN))) {
             throw HeaderFields.bad("an invalid update of a cursor");
         }
