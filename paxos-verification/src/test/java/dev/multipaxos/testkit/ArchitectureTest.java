@@ -73,6 +73,7 @@ class ArchitectureTest {
                     "divergence",
                     "journal",
                     "peer",
+                    "access",
                     "calls",
                     "snapshot",
                     "environment",

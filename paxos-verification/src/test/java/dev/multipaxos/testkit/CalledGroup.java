@@ -14,6 +14,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
 import dev.multipaxos.LocalGroup;
 import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.RemoteGroup;
@@ -22,6 +23,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateReader;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.HostClient;
@@ -37,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -191,12 +194,22 @@ final class CalledGroup implements AutoCloseable {
     }
 
     private void awaitAll() {
-        running.values()
-                .forEach(member -> member.group()
-                        .reader(Tally.class)
-                        .read(Consistency.LINEARIZABLE, tally -> 0)
-                        .join());
+        running.values().forEach(member -> Cluster.await(() -> reads(member.group())));
         leader();
+    }
+
+    /** {@return whether a read succeeds; false while earlier calls still fill the member's queue} */
+    private static boolean reads(LocalGroup<?, ?> member) {
+        try {
+            return member.reader(Tally.class)
+                    .read(Consistency.LINEARIZABLE, tally -> true)
+                    .join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof PaxosException.Overloaded) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     void stop(int id) {

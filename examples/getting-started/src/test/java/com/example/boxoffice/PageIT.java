@@ -215,6 +215,7 @@ class PageIT {
             }
             String free = held.stream()
                     .map(socket -> "127.0.0.1:" + socket.getLocalPort())
+                    .sorted() // The initial ids follow the order of the addresses.
                     .collect(Collectors.joining(","));
             for (ServerSocket socket : held) {
                 socket.close();

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.access.Permission;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.execution.Execution;

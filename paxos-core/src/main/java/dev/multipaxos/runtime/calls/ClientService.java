@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.access.Permission;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.GroupConfig;

@@ -37,30 +37,39 @@ class ConfigurationPageTest {
      * is stored in several fields.
      */
     private static final Map<String, List<String>> FIELDS = Map.of(
-            "member", List.of("membership"),
-            "join", List.of("joinConfig"),
-            "forceOnLoop", List.of("forcesOnLoop"),
-            "withQuorums", List.of("phase1", "phase2"),
-            "withZones", List.of("zones"),
-            "withReconnect", List.of("reconnectMin", "reconnectMax"),
-            "inFlight", List.of("callsMax", "bytesMax"),
-            "valueBytes", List.of("valueBytesMax"),
-            "frameBytes", List.of("frameBytesMax"));
+            "member",
+            List.of("membership"),
+            "join",
+            List.of("joinConfig"),
+            "cluster",
+            List.of("joinConfig"),
+            "forceOnLoop",
+            List.of("forcesOnLoop"),
+            "withQuorums",
+            List.of("phase1", "phase2"),
+            "withZones",
+            List.of("zones"),
+            "withReconnect",
+            List.of("reconnectMin", "reconnectMax"),
+            "inFlight",
+            List.of("callsMax", "bytesMax"),
+            "valueBytes",
+            List.of("valueBytesMax"),
+            "frameBytes",
+            List.of("frameBytesMax"));
 
     /** For each optional setting that has no default value, the text that the page shows as the default. */
-    private static final Map<String, String> UNSET = Map.of(
-            "bind",
-            "the address in `member`",
-            "join",
-            "none",
-            "withQuorums",
-            "majorities",
-            "withLease",
-            "none",
-            "withZones",
-            "none",
-            "tls",
-            "none");
+    private static final Map<String, String> UNSET = Map.ofEntries(
+            Map.entry("bind", "the address in `member`"),
+            Map.entry("join", "none"),
+            Map.entry("withQuorums", "majorities"),
+            Map.entry("withLease", "none"),
+            Map.entry("withZones", "none"),
+            Map.entry("tls", "none"),
+            Map.entry("cluster", "none"),
+            Map.entry("zone", "none"),
+            Map.entry("withMembers", "none"),
+            Map.entry("withClients", "none"));
 
     private final Page page = Page.read(Page.ROOT.resolve("docs/guide/configuration.md"));
 

@@ -46,7 +46,7 @@ final class Defaults {
     static Object ofBuilder(Class<?> builder, String field) throws ReflectiveOperationException, IOException {
         String declared = found(builder, "class Builder.*?private ([^;=]* " + field + "(?: = [^;]+)?);");
         int equals = declared.indexOf(" = ");
-        if (equals >= 0) {
+        if (equals >= 0 && !declared.endsWith("\"\"")) {
             return value(declared.substring(equals + 3));
         }
         return declared.startsWith("int ") ? 0 : declared.startsWith("boolean ") ? false : UNSET;
@@ -70,6 +70,10 @@ final class Defaults {
 
     /** {@return the default values of a {@code Tls} setting} */
     static List<Object> ofTls(String setting) throws IOException {
+        if (setting.equals("withMembers") || setting.equals("withClients")) {
+            String names = found("Tls", " accepted = AcceptedNames\\.(.+?);");
+            return List.of(names.equals("NONE") ? UNSET : names);
+        }
         String field = setting.substring(4, 5).toLowerCase(Locale.ROOT) + setting.substring(5);
         return List.of(found("Tls", " " + field + " = (\\w+);"));
     }

@@ -11,7 +11,7 @@ final class PermissionMutants {
     static List<Mutant> all() {
         return List.of(
                 Mutant.runtime(
-                                "calls/Permission",
+                                "access/Permission",
                                 "GROUP_NOT_AUTHORIZED",
                                 "the authorizer is not told the group",
                                 "permits(client, action, group)",

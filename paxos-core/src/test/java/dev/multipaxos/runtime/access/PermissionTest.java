@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.access;
 
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.InterruptFlag;

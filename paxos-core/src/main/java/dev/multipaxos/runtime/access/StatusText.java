@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.access;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.HostStatus;

@@ -1,0 +1,19 @@
+/** Auto-configuration for Spring Boot. */
+@SuppressWarnings("requires-transitive-automatic") // Spring's jars have no module descriptors.
+module dev.multipaxos.spring {
+    requires static transitive org.jspecify;
+    requires transitive dev.multipaxos.settings;
+    requires dev.multipaxos.codecs;
+    requires dev.multipaxos.micrometer;
+    requires static dev.multipaxos.sql;
+    requires java.sql;
+    requires spring.beans;
+    requires spring.boot;
+    requires transitive spring.boot.autoconfigure;
+    requires transitive spring.context;
+    requires spring.core;
+
+    exports dev.multipaxos.spring;
+
+    opens dev.multipaxos.spring;
+}
