@@ -20,6 +20,11 @@
       <artifactId>paxos-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-ranges</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
     </dependency>

@@ -4,6 +4,7 @@ module dev.multipaxos.rocksdb {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;
     requires transitive rocksdbjni;
+    requires static dev.multipaxos.ranges;
     requires org.slf4j;
 
     exports dev.multipaxos.rocksdb;

@@ -1,5 +1,6 @@
 package dev.multipaxos;
 
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Names;
 import java.util.Objects;
 import java.util.function.Function;
@@ -48,9 +49,17 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     private final boolean isStored;
     private final Codec<C> commands;
     private final Codec<R> answers;
+    private final int featureLevel;
 
     private GroupType(
-            String name, Object origin, Factory<S> factory, boolean isStored, Codec<C> commands, Codec<R> answers) {
+            String name,
+            Object origin,
+            Factory<S> factory,
+            boolean isStored,
+            Codec<C> commands,
+            Codec<R> answers,
+            int featureLevel) {
+        this.featureLevel = featureLevel;
         this.name = checkName("type", name);
         this.origin = Objects.requireNonNull(origin, "factory");
         this.factory = factory;
@@ -77,7 +86,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      */
     public static <S extends StateMachine<C, R>, C, R> GroupType<S, C, R> of(
             String name, Function<String, S> factory, Codec<C> commands, Codec<R> answers) {
-        return new GroupType<>(name, factory, (group, store) -> factory.apply(group), false, commands, answers);
+        return new GroupType<>(name, factory, (group, store) -> factory.apply(group), false, commands, answers, 0);
     }
 
     /**
@@ -95,7 +104,30 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      */
     public static <S extends DurableStateMachine<C, R>, C, R> GroupType<S, C, R> stored(
             String name, Factory<S> factory, Codec<C> commands, Codec<R> answers) {
-        return new GroupType<>(name, factory, factory, true, commands, answers);
+        return new GroupType<>(name, factory, factory, true, commands, answers, 0);
+    }
+
+    /**
+     * Declares that this type has formats that only hosts of a certain feature level can read. Once all hosts support
+     * the level, {@link PaxosHost#featureLevel} rises to it, and hosts of earlier versions are refused. This method is
+     * for modules that are released with the library. Applications use {@link PaxosHost.Builder#version} instead.
+     *
+     * @param level the library's feature level
+     * @return a type that differs from this one only in its level
+     * @throws IllegalArgumentException if this version of the library does not support the level
+     */
+    public GroupType<S, C, R> withFeatureLevel(int level) {
+        if (level < 0 || level > FeatureLevels.KNOWN) {
+            throw new IllegalArgumentException(
+                    this + " needs feature level " + level + ", but paxos-core supports 0 to " + FeatureLevels.KNOWN
+                            + ": use the same version of all Multipaxos modules");
+        }
+        return new GroupType<>(name, origin, factory, isStored, commands, answers, level);
+    }
+
+    /** {@return the level set by {@link #withFeatureLevel}, or 0} */
+    public int featureLevel() {
+        return featureLevel;
     }
 
     /** Validates the name of a group or of a type, and returns it. */

@@ -338,6 +338,17 @@ public final class PaxosHost implements AutoCloseable {
         return limits;
     }
 
+    /**
+     * {@return the library's feature level that all current and future hosts are known to support} The level is 0 while
+     * this host is joining. See {@link GroupType#withFeatureLevel}.
+     */
+    public int featureLevel() {
+        HostRuntime running = runtime.get();
+        return running == null
+                ? 0
+                : running.catalogNode().assembly().execution().levels().now().level();
+    }
+
     /** {@return the group types that the host was started with} */
     public List<GroupType<?, ?, ?>> types() {
         return List.copyOf(types);

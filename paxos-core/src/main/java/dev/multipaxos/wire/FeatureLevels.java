@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     session-end events for a state machine. Level 6 adds {@link ControlMessage.CopyDigest}. Level 7 adds the {@link
  *     StoreBinding}, which is verified at startup. Level 8 adds {@link ControlMessage.ServiceRequest}. Level 9
  *     adds the second format of the hosts' catalog, and operator requests that name a group. Level 10 executes the
- *     commands of a session in order
+ *     commands of a session in order. Level 11 adds format 2 of {@code paxos-ranges}
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes) {
 
     /** The feature level of this version of the library. */
-    public static final int KNOWN = 10;
+    public static final int KNOWN = 11;
 
     /** The levels that every version supports. */
     public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);

@@ -2,6 +2,7 @@ package dev.multipaxos.ranges;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.BatchingGroups;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.RangeMachine;
@@ -53,7 +54,10 @@ final class HostGroups implements Groups, AutoCloseable {
         if (clock.isBounded()) {
             repeat(clock::now, Duration.ofSeconds(1));
         }
-        return new Caller(this, clock.isBounded() ? () -> reading(clock) : null, deadline);
+        return new Caller(
+                new BatchingGroups(this, BatchingGroups.DIRECT_MAX),
+                clock.isBounded() ? () -> reading(clock) : null,
+                deadline);
     }
 
     static Interval reading(IntervalClock clock) {

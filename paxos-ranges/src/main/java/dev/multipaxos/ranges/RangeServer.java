@@ -3,6 +3,7 @@ package dev.multipaxos.ranges;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -74,6 +75,7 @@ public final class RangeServer implements AutoCloseable {
     public void close() {
         groups.close();
         host.close();
+        types.close();
     }
 
     /** Configures a server. All servers of a cluster should have the same settings. Not thread-safe. */
@@ -89,10 +91,46 @@ public final class RangeServer implements AutoCloseable {
         private long splitCallsPerSecond = 20_000;
         private Duration splitAfter = Duration.ofMinutes(1);
         private Duration mergeAfter = Duration.ofMinutes(10);
+        private @Nullable RangeStore store;
+        private @Nullable Long heapBytes;
         private boolean isUsed;
 
         private Builder(PaxosHost.Builder host) {
             this.host = host;
+        }
+
+        /**
+         * Keeps this server's ranges on disk, so that they can be larger than the heap. By default they are kept in the heap.
+         * A server that already has ranges in the heap moves them to the store when it starts. From then on, it needs the store
+         * at every start. Servers with and without a store can be mixed in a cluster.
+         *
+         * @param store the store, such as {@code RocksRangeStore.at(directory)} from {@code paxos-rocksdb}
+         * @return this
+         */
+        public Builder store(RangeStore store) {
+            this.store = Objects.requireNonNull(store, "store");
+            return this;
+        }
+
+        /**
+         * Limits the heap that this server uses for the data of its ranges. Without a {@linkplain #store store},
+         * transactions that add data beyond the limit are refused, and the default is 60% of the maximum heap, minus 32
+         * MiB. With a store, the limit is the size of the cache, and the default is a fifth of the maximum heap.
+         *
+         * @param bytes the limit; at least 1 MiB
+         * @return this
+         */
+        public Builder heapBytes(long bytes) {
+            this.heapBytes = bytes;
+            return this;
+        }
+
+        private long heapBytesOrDefault() {
+            if (heapBytes != null) {
+                return heapBytes;
+            }
+            long fifth = Runtime.getRuntime().maxMemory() / 5;
+            return store != null ? fifth : Math.max(fifth, 3 * fifth - (32 << 20));
         }
 
         /**
@@ -137,7 +175,7 @@ public final class RangeServer implements AutoCloseable {
          * combined size is below a quarter of this value. A larger size means fewer ranges, but each snapshot or split
          * then causes a longer delay in its range.
          *
-         * @param bytes heap usage, as counted by {@link RangeStatus#bytes}; at least 4 KiB
+         * @param bytes the size, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this
          */
         public Builder splitBytes(long bytes) {
@@ -185,7 +223,16 @@ public final class RangeServer implements AutoCloseable {
                 throw new IllegalStateException("these builders have already started a server: create new builders");
             }
             isUsed = true;
-            RangeTypes types = new RangeTypes(clock, replicas == null ? 0 : replicas);
+            RangeTypes types = new RangeTypes(clock, replicas == null ? 0 : replicas, store, heapBytesOrDefault());
+            try {
+                return startWith(types);
+            } catch (RuntimeException | Error e) {
+                types.close();
+                throw e;
+            }
+        }
+
+        private RangeServer startWith(RangeTypes types) {
             PaxosHost started = host.types(types.directory, types.ranges).start();
             HostGroups groups;
             try {
@@ -196,8 +243,9 @@ public final class RangeServer implements AutoCloseable {
                 throw e;
             }
             Policy policy = new Policy(splitBytes, splitCallsPerSecond, splitAfter, mergeAfter);
-            Maintenance maintenance =
-                    new Maintenance(groups.caller(clock, HostGroups.DEADLINE), types.on(started), policy);
+            Caller caller = groups.caller(clock, HostGroups.DEADLINE);
+            Maintenance maintenance = new Maintenance(caller, types.on(started), policy);
+            types.startTimers(started, groups, caller);
             groups.repeat(maintenance::tick, Maintenance.TICK);
             return new RangeServer(started, groups, types);
         }
@@ -217,6 +265,9 @@ public final class RangeServer implements AutoCloseable {
             List<String> problems = new ArrayList<>();
             if (replicas != null && (replicas < 1 || replicas > 9)) {
                 problems.add("replicas " + replicas + " must be between 1 and 9");
+            }
+            if (heapBytes != null && heapBytes < 1 << 20) {
+                problems.add("heapBytes " + heapBytes + " must be at least 1048576");
             }
             if (splitBytes < 4 << 10) {
                 problems.add("splitBytes " + splitBytes + " must be at least 4096");

@@ -3,16 +3,24 @@ package dev.multipaxos.ranges;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
+import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.machine.ReplicaHost;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.upkeep.HeapGuard;
 import dev.multipaxos.ranges.upkeep.Hosting;
+import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,25 +29,89 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeTypes {
 
+    private static final long PIN_BYTES_ON_DISK = 4L << 30;
+
     final GroupType<DirectoryMachine, Request, Answer> directory;
-    final GroupType<RangeMachine, Request, Answer> ranges;
+    final GroupType<?, Request, Answer> ranges;
     private final int replicas; // 0 selects the host's default
+    private final long heapBytes;
+    private final HeapGuard heapGuard;
+    private final @Nullable DiskRanges onDisk;
+
+    /** Has a thread of its own, because a write to the store may block. */
+    private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor(work -> {
+        Thread thread = new Thread(work, "paxos-ranges-writer");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     /** Null until the host has started. The first state machines are created before then. */
     private volatile @Nullable PaxosHost started;
 
-    RangeTypes(IntervalClock clock, int replicas) {
+    RangeTypes(IntervalClock clock, int replicas, @Nullable RangeStore store, long heapBytes) {
         this.replicas = replicas;
+        this.heapBytes = heapBytes;
+        this.heapGuard = new HeapGuard(heapBytes);
         this.directory = GroupType.of(
-                GroupNames.DIRECTORY_TYPE,
-                name -> new DirectoryMachine(() -> HostGroups.reading(clock)),
-                Messages.REQUESTS,
-                Messages.ANSWERS);
-        this.ranges = GroupType.of(
-                GroupNames.RANGE_TYPE,
-                name -> new RangeMachine(name, () -> status(name)),
-                Messages.REQUESTS,
-                Messages.ANSWERS);
+                        GroupNames.DIRECTORY_TYPE,
+                        name -> new DirectoryMachine(() -> HostGroups.reading(clock), this::allReadFormat2),
+                        Messages.REQUESTS,
+                        Messages.ANSWERS)
+                .withFeatureLevel(Messages.FORMAT_2_LEVEL);
+        this.onDisk = store == null ? null : new DiskRanges(store, heapBytes, this::hostOf);
+        this.ranges = onDisk != null
+                ? GroupType.stored(GroupNames.RANGE_TYPE, onDisk, Messages.REQUESTS, Messages.ANSWERS)
+                : GroupType.of(
+                        GroupNames.RANGE_TYPE,
+                        name -> new RangeMachine(name, hostOf(name)),
+                        Messages.REQUESTS,
+                        Messages.ANSWERS);
+    }
+
+    private boolean allReadFormat2() {
+        PaxosHost host = started;
+        return host != null && host.featureLevel() >= Messages.FORMAT_2_LEVEL;
+    }
+
+    private ReplicaHost hostOf(String name) {
+        return new ReplicaHost() {
+            @Override
+            public Optional<GroupStatus> status() {
+                return RangeTypes.this.status(name);
+            }
+
+            @Override
+            public void onResized(long bytes) {
+                if (onDisk == null) {
+                    heapGuard.onResized(GroupNames.range(name), bytes);
+                }
+            }
+
+            @Override
+            public long pinBytes() {
+                return onDisk == null ? heapBytes / 4 : PIN_BYTES_ON_DISK;
+            }
+        };
+    }
+
+    /** Starts the periodic work that limits the heap usage of the replicas. */
+    void startTimers(PaxosHost host, HostGroups groups, Caller caller) {
+        if (onDisk == null) {
+            heapGuard.start(caller, host.address());
+            groups.repeat(
+                    () -> heapGuard.tick(range -> status(GroupNames.of(range)).isPresent()), Maintenance.TICK);
+        } else {
+            var unused =
+                    writer.scheduleWithFixedDelay(onDisk::tick, 0, DiskRanges.TICK.toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /** Closes the store. The host must have stopped. */
+    void close() {
+        writer.shutdown();
+        if (onDisk != null) {
+            onDisk.close();
+        }
     }
 
     private Optional<GroupStatus> status(String name) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * of the keys. Transactions over any keys are strictly serializable, regardless of clock accuracy. See {@code
  * docs/guide/ranges.md}.
  *
- * <p><b>Threads.</b> One client serves any number of threads. Each call blocks until it has a result, and runs the
- * given function on the calling thread. An interrupt ends the call with one of the failures below, and the interrupt
- * status stays set.
+ * <p><b>Threads.</b> One client serves any number of threads. Each call except {@link #transactAsync} blocks until it
+ * has a result, and runs the given function on the calling thread. An interrupt ends the call with one of the failures
+ * below, and the interrupt status stays set.
  *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
  * PaxosException#mayHaveBeenApplied} returns true; if it returns true, the transaction takes effect either completely
@@ -100,17 +101,43 @@ public final class Ranges implements AutoCloseable {
      * @param <T> the result type
      * @return the result of the attempt that committed
      * @throws RangesException.Conflict if no attempt has committed by the deadline
+     * @throws CheckFailedException if a {@link Transaction#require} or {@link Transaction#add} fails
      * @throws IllegalStateException if called within a transaction
      */
     public <T extends @Nullable Object> T transact(Function<? super Transaction, ? extends T> work) {
         Objects.requireNonNull(work, "work");
         checkOutsideTransaction();
+        CallbackFuture.checkMayBlock();
+        ClientTransaction transaction = client.transaction();
         isInTransaction.set(true);
         try {
-            return attempt(client.transaction(), work);
+            return attempt(transaction, work);
         } finally {
-            isInTransaction.remove();
+            isInTransaction.set(false);
+            transaction.end();
         }
+    }
+
+    /**
+     * Runs a transaction like {@link #transact}, but without blocking. The transaction commits when the stage that the
+     * function returns has completed. The function and all dependent stages may run on the client's threads, so they
+     * must be fast and must not block.
+     *
+     * @param work the function to run; it may run several times
+     * @param <T> the result type
+     * @return the result of the attempt that committed, or one of the failures of {@link #transact}. Cancelling the
+     *     future prevents further commit attempts, but a commit that was already sent may still take effect
+     * @throws IllegalStateException if called within {@link #transact}
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
+            Function<? super AsyncTransaction, ? extends CompletionStage<T>> work) {
+        Objects.requireNonNull(work, "work");
+        checkOutsideTransaction();
+        return new AsyncRetryLoop<>(this, work).start();
+    }
+
+    void checkOpen() {
+        groups.checkOpen();
     }
 
     /**
@@ -130,7 +157,7 @@ public final class Ranges implements AutoCloseable {
         while (true) {
             T result;
             try {
-                result = new Transaction(this, steps).run(work);
+                result = new Transaction(this, steps.attempt()).run(work);
             } catch (PaxosException e) {
                 throw e;
             } catch (Exception | AssertionError | StackOverflowError e) {
@@ -147,7 +174,7 @@ public final class Ranges implements AutoCloseable {
     }
 
     private boolean readsWereConsistent(ClientTransaction steps, Throwable thrown) {
-        steps.discardWrites();
+        steps.attempt().discardWrites();
         try {
             return await(steps::commit, false);
         } catch (RuntimeException e) {
@@ -243,6 +270,7 @@ public final class Ranges implements AutoCloseable {
     /** Starts an asynchronous step and waits for it. Starts nothing if the thread is already interrupted. */
     <T> T await(Supplier<CompletableFuture<T>> step, boolean mayWrite) {
         groups.checkOpen();
+        CallbackFuture.checkMayBlock();
         if (Thread.currentThread().isInterrupted()) {
             throw new PaxosException.Unavailable("the thread is interrupted; nothing was written");
         }

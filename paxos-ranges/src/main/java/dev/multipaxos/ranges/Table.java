@@ -3,10 +3,17 @@ package dev.multipaxos.ranges;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.ranges.client.Attempt;
 import dev.multipaxos.ranges.client.Cache;
+import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Counters;
 import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +45,7 @@ public final class Table<K, V> {
     private final String name;
     private final Codec<K> keys;
     private final Codec<V> values;
+    private volatile boolean hasInt64Values; // set once the codec has been checked
 
     /** Each key is prefixed with the table name and a zero byte. Table names never contain a zero byte. */
     final Span span;
@@ -184,6 +192,44 @@ public final class Table<K, V> {
                     "a " + what + " of " + this + " has " + bytes.length() + " bytes, but the limit is " + bytesMax);
         }
         return ByteString.copyFrom(bytes.array(), bytes.offset(), bytes.length());
+    }
+
+    /** Buffers a check or an addition. The ranges do the arithmetic, so the table must encode numbers as they do. */
+    static <K> void update(Attempt attempt, Table<K, Long> table, K key, CounterStep.Builder step) {
+        if (!table.hasInt64Values) {
+            long sample = 0x8102030405060708L;
+            if (!table.value(sample).equals(Counters.encode(sample))) {
+                throw new IllegalArgumentException("add and require need values in the format of Codec.int64(), but "
+                        + table + " has another codec: use get and put instead");
+            }
+            table.hasInt64Values = true;
+        }
+        attempt.update(table.key(key), step.build(), table.cache);
+    }
+
+    List<ByteString> keys(List<K> all) {
+        return all.stream().map(this::key).toList();
+    }
+
+    /** {@return the keys that have a value, in the given order} The three lists correspond by index. */
+    Map<K, V> decodeAll(List<K> all, List<ByteString> encoded, List<Optional<ByteString>> found) {
+        Map<K, V> present = new LinkedHashMap<>();
+        for (int i = 0; i < all.size(); i++) {
+            if (found.get(i).isPresent()) {
+                present.put(all.get(i), decodeValue(encoded.get(i), found.get(i).get()));
+            }
+        }
+        return Collections.unmodifiableMap(present);
+    }
+
+    /** {@return the span between two keys} Null stands for the start or the end of the table. */
+    Span between(@Nullable K from, @Nullable K to) {
+        Span between = new Span(from == null ? span.start() : key(from), to == null ? span.end() : key(to));
+        if (Span.compare(between.start(), between.end()) > 0) {
+            throw new IllegalArgumentException("a scan of " + this + " cannot go from " + from + " to " + to
+                    + ": keys are ordered by their unsigned bytes, so negative numbers come last");
+        }
+        return between;
     }
 
     V decodeValue(ByteString key, ByteString value) {

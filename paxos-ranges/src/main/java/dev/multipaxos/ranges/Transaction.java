@@ -1,7 +1,8 @@
 package dev.multipaxos.ranges;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.client.ClientTransaction;
+import dev.multipaxos.ranges.client.Attempt;
+import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -13,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction extends View {
 
-    private final ClientTransaction clientTransaction;
+    private final Attempt attempt;
 
-    Transaction(Ranges ranges, ClientTransaction clientTransaction) {
-        super(ranges, clientTransaction);
-        this.clientTransaction = clientTransaction;
+    Transaction(Ranges ranges, Attempt attempt) {
+        super(ranges, attempt);
+        this.attempt = attempt;
     }
 
     <T extends @Nullable Object> T run(Function<? super Transaction, ? extends T> function) {
@@ -32,8 +33,7 @@ public final class Transaction extends View {
     public <K, V> Optional<V> get(Table<K, V> table, K key) {
         checkUsable();
         ByteString bytes = table.of(ranges).key(key);
-        return ranges.await(() -> clientTransaction.get(bytes, table.cache), false)
-                .map(value -> table.decodeValue(bytes, value));
+        return ranges.await(() -> attempt.get(bytes, table.cache), false).map(value -> table.decodeValue(bytes, value));
     }
 
     /**
@@ -49,7 +49,7 @@ public final class Transaction extends View {
      */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         checkUsable();
-        clientTransaction.put(table.of(ranges).key(key), table.value(value), table.cache);
+        attempt.put(table.of(ranges).key(key), table.value(value), table.cache);
     }
 
     /**
@@ -62,6 +62,38 @@ public final class Transaction extends View {
      */
     public <K> void delete(Table<K, ?> table, K key) {
         checkUsable();
-        clientTransaction.put(table.of(ranges).key(key), null, table.cache);
+        attempt.put(table.of(ranges).key(key), null, table.cache);
+    }
+
+    /**
+     * Makes the transaction fail with {@link CheckFailedException} unless a key's value is at least the given number.
+     * A key without a value counts as 0. The check sees this transaction's earlier changes, but not its later ones. The
+     * range runs the check during the commit, so this method sends no request, and a concurrent change of the key
+     * causes no conflict.
+     *
+     * @param table the key's table, whose values must use {@link dev.multipaxos.Codec#int64}
+     * @param key the key
+     * @param atLeast the lowest acceptable value
+     * @param <K> the key type
+     * @throws CheckFailedException at once, if the check fails on a key that this transaction has put or deleted
+     * @throws IllegalArgumentException if the table has another codec, or in the same cases as {@link #put}
+     */
+    public <K> void require(Table<K, Long> table, K key, long atLeast) {
+        checkUsable();
+        Table.update(attempt, table.of(ranges), key, CounterStep.newBuilder().setAtLeast(atLeast));
+    }
+
+    /**
+     * Adds a number to a key's value during the commit, under the same rules as {@link #require}. If the sum overflows,
+     * the transaction fails with {@link CheckFailedException}.
+     *
+     * @param table the key's table, whose values must use {@link dev.multipaxos.Codec#int64}
+     * @param key the key
+     * @param amount the number to add, which may be negative
+     * @param <K> the key type
+     */
+    public <K> void add(Table<K, Long> table, K key, long amount) {
+        checkUsable();
+        Table.update(attempt, table.of(ranges), key, CounterStep.newBuilder().setAdd(amount));
     }
 }

@@ -1,12 +1,18 @@
 package dev.multipaxos.ranges;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.client.Page;
 import dev.multipaxos.ranges.client.Source;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Spliterator;
 import java.util.function.Consumer;
@@ -51,6 +57,23 @@ public sealed class View permits Transaction {
     }
 
     /**
+     * Reads several keys concurrently, which is faster than one {@link #get} after another.
+     *
+     * @param table the table of the keys
+     * @param keys the keys
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return an immutable map of those keys that have a value, in the order given
+     * @throws IllegalArgumentException if a key is longer than {@link Ranges#KEY_BYTES_MAX}
+     */
+    public <K, V> Map<K, V> getAll(Table<K, V> table, Collection<? extends K> keys) {
+        checkUsable();
+        List<K> all = new ArrayList<>(keys);
+        List<ByteString> encoded = table.of(ranges).keys(all);
+        return table.decodeAll(all, encoded, ranges.await(() -> source.getAll(encoded, table.cache), false));
+    }
+
+    /**
      * Scans an entire table.
      *
      * @param table the table
@@ -87,12 +110,7 @@ public sealed class View permits Transaction {
      * @throws IllegalArgumentException if {@code from} is greater than {@code to}
      */
     public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table, K from, K to) {
-        Span keys = new Span(table.key(from), table.key(to));
-        if (Span.compare(keys.start(), keys.end()) > 0) {
-            throw new IllegalArgumentException("a scan of " + table + " cannot go from " + from + " to " + to
-                    + ": keys are ordered by their unsigned bytes, so negative numbers come last");
-        }
-        return stream(table, keys);
+        return stream(table, table.between(requireNonNull(from, "from"), requireNonNull(to, "to")));
     }
 
     private <K, V> Stream<Table.Entry<K, V>> stream(Table<K, V> table, Span keys) {

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class OpenStore {
     private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);
-    private static final Executor FLUSHES = flushThreads();
+    static final Executor FLUSHES = flushThreads();
 
     private final Database database;
     private final RocksMemory memory;

@@ -86,6 +86,9 @@ final class CatalogDriver implements PooledGroup {
         this.retiredNanos = loop.nowNanos();
         this.host = host;
         this.node = host.catalogNode();
+        for (GroupType<?, ?, ?> type : host.settings().types()) {
+            node.assembly().featureLevelUpgrade().wantOfHosts(type.featureLevel());
+        }
         this.journal = host.catalogRuntime().journal();
         this.work = new NodeWork(
                 host.workerPools(),

@@ -33,6 +33,7 @@ public final class FeatureLevelUpgrade {
     private final boolean usesEvents;
     private final Handshake handshake;
     private final Supplier<Set<Integer>> connected;
+    private int levelOfTypes; // the highest level that a group type of this host uses
     private FeatureLevels proposed = FeatureLevels.NONE; // The levels proposed since this node became leader.
     private boolean due = true; // Whether a check is due.
     private String waitsFor = "";
@@ -95,6 +96,11 @@ public final class FeatureLevelUpgrade {
     /** Makes the leader raise the level to {@link FeatureLevels#ORDER} once all members support it. */
     public void wantOrder() {
         ordersCommands = true;
+    }
+
+    /** Makes the leader of the hosts' catalog raise the level to the given one once all hosts support it. */
+    public void wantOfHosts(int level) {
+        levelOfTypes = Math.max(levelOfTypes, level);
     }
 
     private FeatureLevels ofAbsent() {
@@ -178,7 +184,8 @@ public final class FeatureLevelUpgrade {
      */
     private FeatureLevels wanted(FeatureLevels common) {
         if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {
-            return common.asRaised().raisedTo(FeatureLevels.HOSTS);
+            int level = common.level() >= levelOfTypes ? levelOfTypes : 0;
+            return common.asRaised().raisedTo(FeatureLevels.HOSTS).raisedTo(new FeatureLevels(level, 0, 0, 0));
         } else if (ordersCommands
                 && common.covers(new FeatureLevels(
                         FeatureLevels.ORDER.level(), identity.levels().version(), 0, 0))) {
@@ -202,7 +209,7 @@ public final class FeatureLevelUpgrade {
         return (!levels.covers(FeatureLevels.EVENTS) || known.covers(FeatureLevels.EVENTS))
                 && (!levels.covers(FeatureLevels.SERVICES) || known.covers(FeatureLevels.SERVICES))
                 && (!levels.covers(FeatureLevels.HOSTS) || known.covers(FeatureLevels.HOSTS))
-                && (!levels.covers(FeatureLevels.ORDER) || known.covers(FeatureLevels.ORDER))
+                && (!levels.covers(FeatureLevels.ORDER) || known.level() >= levels.level())
                 && levels.version() <= known.version()
                 && levels.valueBytes() <= known.valueBytes()
                 && levels.frameBytes() <= known.frameBytes();
@@ -244,7 +251,9 @@ public final class FeatureLevelUpgrade {
         if (ordersCommands && !levels.covers(FeatureLevels.ORDER)) {
             return levels + ", and a library that cannot order commands";
         }
-        FeatureLevels needed = isCatalog() ? FeatureLevels.HOSTS : FeatureLevels.SERVICES;
+        FeatureLevels needed = isCatalog()
+                ? FeatureLevels.HOSTS.raisedTo(new FeatureLevels(levelOfTypes, 0, 0, 0))
+                : FeatureLevels.SERVICES;
         if ((servesRequests || isCatalog()) && !levels.covers(needed)) {
             return levels + ", and a library below feature level " + needed.level();
         }

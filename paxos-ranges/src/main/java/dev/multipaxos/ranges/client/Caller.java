@@ -28,12 +28,18 @@ public final class Caller {
 
     private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
 
+    private static final long REPORTED_LEAD_MICROS = 1_000_000;
+    private static final long REPORT_EVERY_MICROS = 20_000_000;
+
     final Groups groups;
     final Time time;
     private final Duration deadline;
 
     /** The highest clock value in any response from a range. */
     private final AtomicLong seen = new AtomicLong();
+
+    /** 2 once a response has shown that all hosts read format 2, and 0 until then. */
+    private volatile int format;
 
     /**
      * Creates a caller.
@@ -66,6 +72,29 @@ public final class Caller {
         return seen.get();
     }
 
+    /** {@return whether requests may use format 2} The first response from the directory determines this. */
+    public boolean hasFormat2() {
+        return format >= Messages.FORMAT_2;
+    }
+
+    /**
+     * Reports the highest known range clock to the directory: occasionally, or often while that clock is ahead of real
+     * time. New clients start their views from it, and not at a timestamp that one of the ranges no longer retains.
+     *
+     * @param reported the clock that the directory already knows
+     */
+    public CompletableFuture<?> reportClock(long reported) {
+        if (!hasFormat2() || seen() <= reported + REPORTED_LEAD_MICROS) {
+            return Futures.done();
+        }
+        return time.now()
+                .thenCompose(now -> seen()
+                                <= Math.min(now.getLatest() + REPORTED_LEAD_MICROS, reported + REPORT_EVERY_MICROS)
+                        ? Futures.done()
+                        : propose(GroupNames.DIRECTORY, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
+                                .thenAccept(heard -> {}));
+    }
+
     /** {@return the timestamp for a command that needs the time; 0 without a bounded clock} */
     CompletableFuture<Long> stamp() {
         return time.now().thenApply(now -> now.getBounded() ? now.getLatest() : 0);
@@ -78,12 +107,17 @@ public final class Caller {
 
     /** Proposes a command. If the range was removed, the result has the status MOVED. */
     public CompletableFuture<Answer> propose(int group, Request.Builder command) {
-        return call(group, command.setSeen(seen.get()).build(), request -> groups.propose(group, request));
+        return call(
+                group,
+                command.setSeen(Math.max(command.getSeen(), seen.get()))
+                        .setFormat(format)
+                        .build(),
+                request -> groups.propose(group, request));
     }
 
     /** Runs a query. If the range was removed, the result has the status MOVED. */
     public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request.Builder query) {
-        return call(group, query.build(), request -> groups.read(group, reach, request));
+        return call(group, query.setFormat(format).build(), request -> groups.read(group, reach, request));
     }
 
     /**
@@ -100,8 +134,7 @@ public final class Caller {
                 ? callDirectory(request, call, retryBackoff())
                 : callRetryingOverload(request, call, retryBackoff()).handle((answer, failure) -> {
                     if (failure == null) {
-                        seen.accumulateAndGet(answer.getClock(), Math::max);
-                        return valid(answer);
+                        return accept(answer);
                     } else if (Futures.cause(failure) instanceof PaxosException.NotHere) {
                         return NO_GROUP;
                     }
@@ -128,7 +161,7 @@ public final class Caller {
     private CompletableFuture<Answer> callDirectory(
             Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
         return callRetryingOverload(request, call, retryBackoff)
-                .thenApply(Caller::valid)
+                .thenApply(this::accept)
                 .exceptionallyCompose(failure -> {
                     if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
                         return failedFuture(failure);
@@ -141,7 +174,11 @@ public final class Caller {
                 });
     }
 
-    private static Answer valid(Answer answer) {
+    private Answer accept(Answer answer) {
+        seen.accumulateAndGet(answer.getClock(), Math::max);
+        if (format == 0 && answer.getFormat() >= Messages.FORMAT_2) {
+            format = Messages.FORMAT_2;
+        }
         if (answer.getStatus() == Status.INVALID) {
             throw new PaxosException.NotExecuted(answer.getText());
         } else if (answer.getStatus() == Status.TIMELESS) {

@@ -3,64 +3,42 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Represents a transaction across all its attempts, and stores the reads and buffered writes of the current attempt. No
- * keys are locked before {@link #commit}. Only one asynchronous step at a time may use an instance.
+ * A transaction across all its attempts. No keys are locked before {@link #commit}, unless earlier attempts have lost
+ * conflicts. Only one asynchronous step at a time may use an instance.
  */
-public final class ClientTransaction implements Source {
+public final class ClientTransaction {
 
-    /**
-     * The maximum transaction size. It is chosen so that each range's part of a transaction fits into a command of 1
-     * MiB.
-     */
-    public static final int BYTES_MAX = 1_000_000;
-
-    public static final int SCANNED_MAX = 10_000;
-
-    /** The maximum size of a read or write in a command, excluding its keys and value. */
-    private static final int OVERHEAD_BYTES = 24;
-
-    /**
-     * The maximum number of times that a read waits for a key that another transaction has locked for writing.
-     * Afterwards the read ignores the pending write, although the conflict check at commit time then usually fails.
-     */
-    private static final int WAITS_MAX = 4;
+    // A transaction reserves its keys after this many conflicts, or after one conflict in an attempt that took long.
+    private static final int CONFLICTS_BEFORE_RESERVING = 4;
+    private static final long LONG_ATTEMPT_NANOS = 100_000_000;
 
     private final RangeClient client;
     private final RetryBackoff retryBackoff;
 
-    private final List<Page> reads = new ArrayList<>();
-    private final Map<ByteString, Page> readsByKey = new HashMap<>();
-    private final NavigableMap<ByteString, Version> writes = new TreeMap<>(Span.ORDER);
-    private final Map<Cache, List<ByteString>> cached = new LinkedHashMap<>();
-    private long bytes;
-    private int scanned;
-
+    private Attempt attempt;
     private long attemptNanos; // when the current attempt started
+    private int conflicts;
+    private volatile @Nullable KeyReservation reservation;
+    private volatile boolean hasEnded;
+    private long newestRead; // the highest timestamp of the versions on which the outcome depends
     private long timestamp;
 
     ClientTransaction(RangeClient client) {
         this.client = client;
         this.retryBackoff = client.caller.retryBackoff();
+        this.attempt = new Attempt(client, true);
         this.attemptNanos = client.caller.groups.nanoTime();
     }
 
@@ -69,94 +47,9 @@ public final class ClientTransaction implements Source {
         return timestamp;
     }
 
-    /** Reads one key. The first attempt uses the cache, if there is one. */
-    public CompletableFuture<Optional<ByteString>> get(ByteString key, @Nullable Cache cache) {
-        Version written = writes.get(key);
-        Page before = readsByKey.get(key);
-        if (written != null) {
-            return completedFuture(written.hasValue() ? Optional.of(written.getValue()) : Optional.empty());
-        } else if (before != null) {
-            return completedFuture(before.value());
-        }
-        CompletableFuture<Page> read =
-                cache != null && retryBackoff.pauses() == 0 ? cache.get(key) : fetch(Span.of(key), 1);
-        note(key, cache);
-        return read.thenApply(page -> {
-            relyOn(page);
-            readsByKey.put(key, page);
-            return page.value();
-        });
-    }
-
-    /** Reads a page that includes the transaction's own writes. */
-    @Override
-    public CompletableFuture<Page> read(Span keys, int limit) {
-        return fetch(keys, Math.min(limit, SCANNED_MAX - scanned)).thenApply(page -> {
-            if (scanned + page.versions().size() > SCANNED_MAX) {
-                throw new IllegalArgumentException("the scans of a transaction may fetch at most " + SCANNED_MAX
-                        + " keys, and each scan fetches at least 16 if available. Give the scans end keys,"
-                        + " use a view for large reads, or split the transaction");
-            }
-            scanned += page.versions().size();
-            relyOn(page);
-            Map<ByteString, Version> merged = new TreeMap<>(Span.ORDER);
-            page.versions().forEach(version -> merged.put(version.getKey(), version));
-            merged.putAll(writes.subMap(page.keys().start(), page.keys().end()));
-            List<Version> present =
-                    merged.values().stream().filter(Version::hasValue).toList();
-            return new Page(page.keys(), present, page.timestamp(), page.newest());
-        });
-    }
-
-    /**
-     * Reads are checked for conflicts at commit time, so the first attempt reads from the leader without waiting for a
-     * quorum to confirm the read.
-     */
-    private CompletableFuture<Page> fetch(Span keys, int limit) {
-        Groups.Reach reach = retryBackoff.pauses() == 0 ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
-        RetryBackoff waits = client.caller.retryBackoff();
-        return client.newest(keys, limit, reach, holder -> waits.pauses() >= WAITS_MAX, waits);
-    }
-
-    private void relyOn(Page page) {
-        grow(page.keys().toKeys().getSerializedSize() + OVERHEAD_BYTES);
-        reads.add(new Page(page.keys(), List.of(), page.timestamp(), page.newest()));
-    }
-
-    /**
-     * Buffers a write.
-     *
-     * @param value the value, or null to delete the key
-     * @param cache the cache in which to invalidate the key, or null
-     */
-    public void put(ByteString key, @Nullable ByteString value, @Nullable Cache cache) {
-        Version.Builder write = Version.newBuilder().setKey(key);
-        Version version = value == null ? write.build() : write.setValue(value).build();
-        Version before = writes.get(key);
-        grow(version.getSerializedSize() + (before == null ? OVERHEAD_BYTES : -before.getSerializedSize()));
-        writes.put(key, version);
-        note(key, cache);
-    }
-
-    private void note(ByteString key, @Nullable Cache cache) {
-        if (cache != null) {
-            cached.computeIfAbsent(cache, any -> new ArrayList<>()).add(key);
-        }
-    }
-
-    private void grow(long more) {
-        if (bytes + more > BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "a transaction is limited to " + BYTES_MAX + " bytes, but this one already has " + (bytes + more)
-                            + ", counting the written values, the keys read or written, and " + OVERHEAD_BYTES
-                            + " bytes per key. Split the transaction");
-        }
-        bytes += more;
-    }
-
-    /** Discards the writes, so that {@link #commit} only checks whether the reads were consistent. */
-    public void discardWrites() {
-        writes.clear();
+    /** {@return the current attempt} */
+    public Attempt attempt() {
+        return attempt;
     }
 
     /**
@@ -165,24 +58,49 @@ public final class ClientTransaction implements Source {
      * @return true if it committed; false if it did not commit, in which case the next attempt should start now
      */
     public CompletableFuture<Boolean> commit() {
-        return new Commit(client)
-                .run(reads, writes.values())
-                .whenComplete((outcome, failure) ->
-                        forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
-                .thenCompose(outcome -> outcome.answer().getStatus() == Status.OK
-                        ? acknowledge(outcome.answer().getTimestamp()).thenApply(past -> true)
-                        : prepareAnother(outcome.range(), outcome.answer()).thenApply(paused -> false));
+        return attempt.operations().thenCompose(this::send).exceptionallyCompose(failure -> {
+            if (!(Futures.cause(failure) instanceof CheckFailedException)) {
+                return failedFuture(failure);
+            }
+            // The check may have been derived from inconsistent reads. In that case, the transaction is retried.
+            attempt.discardWrites();
+            return commit().thenCompose(
+                            wasConsistent -> wasConsistent ? failedFuture(failure) : completedFuture(false));
+        });
     }
 
-    private void forgetCached(boolean isCommitted) {
-        cached.forEach((cache, keys) -> keys.stream()
-                .filter(key -> !isCommitted || writes.containsKey(key))
-                .forEach(cache::forget));
+    /** Releases any reserved keys. The caller must call this method when it makes no further attempt. */
+    public void end() {
+        hasEnded = true;
+        KeyReservation reserved = reservation;
+        if (reserved != null) {
+            client.finishLater(reserved.release());
+        }
+    }
+
+    private CompletableFuture<Boolean> send(Attempt.Operations operations) {
+        KeyReservation reserved = reservation;
+        Commit commit = new Commit(client, operations, reserved == null ? 0 : reserved.id);
+        operations.reads().forEach(read -> newestRead = Math.max(newestRead, read.newest()));
+        return commit.run()
+                .whenComplete((outcome, failure) ->
+                        attempt.forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
+                .thenCompose(outcome -> switch (outcome.answer().getStatus()) {
+                    case OK -> acknowledge(outcome.answer().getTimestamp()).thenApply(past -> true);
+                    case FAILED -> {
+                        Version found = outcome.answer().getVersions(0);
+                        newestRead = Math.max(newestRead, found.getTimestamp());
+                        throw attempt.failure(found);
+                    }
+                    default ->
+                        prepareAnother(commit, outcome.range(), outcome.answer())
+                                .thenApply(paused -> false);
+                });
     }
 
     private CompletableFuture<Void> acknowledge(long committedAt) {
         timestamp = committedAt;
-        long newest = reads.stream().mapToLong(Page::newest).reduce(committedAt, Math::max);
+        long newest = Math.max(committedAt, newestRead);
         if (newest == 0) {
             return Futures.done();
         }
@@ -199,14 +117,8 @@ public final class ClientTransaction implements Source {
                 });
     }
 
-    private CompletableFuture<Void> prepareAnother(int range, Answer refusal) {
-        reads.clear();
-        readsByKey.clear();
-        writes.clear();
-        cached.clear();
-        bytes = 0;
-        scanned = 0;
-
+    private CompletableFuture<Void> prepareAnother(Commit failed, int range, Answer refusal) {
+        attempt = new Attempt(client, false);
         if (retryBackoff.isOver()) {
             return failedFuture(giveUp(range, refusal));
         }
@@ -214,12 +126,45 @@ public final class ClientTransaction implements Source {
             Futures.logFailure(client.transactionResolver.onBlocked(range, refusal.getHolder(), retryBackoff));
         }
         Groups groups = client.caller.groups;
-        return retryBackoff
-                .pauseAfterConflict(groups.nanoTime() - attemptNanos)
-                .thenRun(() -> attemptNanos = groups.nanoTime());
+        return pause(failed, refusal, groups.nanoTime() - attemptNanos).thenRun(() -> attemptNanos = groups.nanoTime());
+    }
+
+    private CompletableFuture<Void> pause(Commit failed, Answer refusal, long tookNanos) {
+        if (refusal.getStatus() == Status.MOVED) {
+            return retryBackoff.pauseForMove();
+        }
+        boolean isConflict = refusal.getStatus() == Status.CHANGED || refusal.getStatus() == Status.HELD;
+        conflicts += isConflict ? 1 : 0;
+        boolean mayStarve =
+                conflicts >= CONFLICTS_BEFORE_RESERVING || tookNanos >= LONG_ATTEMPT_NANOS || refusal.getAhead() > 0;
+        if (!isConflict || !mayStarve || !client.caller.hasFormat2()) {
+            return retryBackoff.pauseAfterConflict(tookNanos);
+        }
+        KeyReservation before = reservation;
+        KeyReservation reserved = before == null ? new KeyReservation(client.caller) : before;
+        reservation = reserved;
+        if (hasEnded) { // The caller was interrupted during the commit.
+            return Futures.done();
+        }
+        return reserved.acquire(failed.parts(), retryBackoff).thenCompose(isReserved -> {
+            if (!isReserved) {
+                return retryBackoff.pauseAfterConflict(tookNanos);
+            } else if (before != null && refusal.hasHolder()) {
+                return retryBackoff.pause(); // A reservation does not remove the locks of a crashed client.
+            }
+            retryBackoff.countPause();
+            return Futures.done();
+        });
     }
 
     private RuntimeException giveUp(int range, Answer refusal) {
+        if (refusal.getAhead() > 0) {
+            return new RangesException.Conflict(
+                    retryBackoff.giveUp(
+                            "the transaction was still waiting for earlier transactions that have reserved "
+                                    + Span.show(refusal.getKeys(0)) + " in range " + range
+                                    + ". Nothing was written. Make the transactions on this key shorter or fewer, or use add if it is a counter"));
+        }
         return switch (refusal.getStatus()) {
             case CHANGED, HELD ->
                 new RangesException.Conflict(

@@ -14,10 +14,10 @@ import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,26 +45,38 @@ final class Commit {
     private final Caller caller;
 
     private final Map<Integer, Part.Builder> parts = new LinkedHashMap<>();
+    private Routes.@Nullable Place lowestWritten;
+    private final Attempt.Operations operations;
+    private final long reservation;
 
-    Commit(RangeClient client) {
+    Commit(RangeClient client, Attempt.Operations operations, long reservation) {
         this.client = client;
         this.caller = client.caller;
+        this.operations = operations;
+        this.reservation = reservation;
     }
 
-    CompletableFuture<Outcome> run(List<Page> reads, Collection<Version> writes) {
-        ByteString unknown = divide(reads, writes);
+    /** {@return the parts by range, once the attempt has run} */
+    Map<Integer, Part> parts() {
+        Map<Integer, Part> built = new LinkedHashMap<>();
+        parts.forEach((range, part) -> built.put(range, part.build()));
+        return built;
+    }
+
+    CompletableFuture<Outcome> run() {
+        ByteString unknown = divide();
         if (unknown != null) {
-            return client.routes.find(unknown).thenCompose(found -> run(reads, writes));
+            return client.routes.find(unknown).thenCompose(found -> run());
         }
-        if (writes.isEmpty()) {
+        if (lowestWritten == null) {
             return check();
         }
         // The range of the lowest written key is the coordinator. The rule is fixed because, if competing transactions
         // chose different coordinators, each would hold keys that the other needs.
-        int coordinator = parts.keySet().iterator().next();
-        Part own = requireNonNull(parts.remove(coordinator)).build();
+        int coordinator = lowestWritten.range();
+        Part own = requireNonNull(parts.get(coordinator)).build();
         return caller.stamp()
-                .thenCompose(time -> parts.isEmpty()
+                .thenCompose(time -> parts.size() == 1
                         ? propose(
                                 coordinator, Request.newBuilder().setTime(time).setCommit(own))
                         : inTwoPhases(coordinator, own, time));
@@ -75,16 +87,24 @@ final class Commit {
      *
      * @return a key whose range is unknown, or null if all are known
      */
-    private @Nullable ByteString divide(List<Page> reads, Collection<Version> writes) {
+    private @Nullable ByteString divide() {
         parts.clear();
-        for (Version write : writes) {
+        lowestWritten = null;
+        for (Version write : operations.writes()) {
             Routes.Place place = client.routes.known(write.getKey());
             if (place == null) {
                 return write.getKey();
             }
-            part(place).addWrites(write);
+            writtenPart(place).addWrites(write);
         }
-        for (Page read : reads) {
+        for (Update update : operations.updates()) {
+            Routes.Place place = client.routes.known(update.getKey());
+            if (place == null) {
+                return update.getKey();
+            }
+            (update.getWrites() ? writtenPart(place) : part(place)).addUpdates(update);
+        }
+        for (Page read : operations.reads()) {
             for (Span rest = read.keys(); !rest.isEmpty(); ) {
                 Routes.Place place = client.routes.known(rest.start());
                 if (place == null) {
@@ -101,7 +121,15 @@ final class Commit {
     }
 
     private Part.Builder part(Routes.Place place) {
-        return parts.computeIfAbsent(place.range(), range -> Part.newBuilder());
+        return parts.computeIfAbsent(place.range(), range -> Part.newBuilder().setReservation(reservation));
+    }
+
+    private Part.Builder writtenPart(Routes.Place place) {
+        if (lowestWritten == null
+                || Span.compare(place.keys().start(), lowestWritten.keys().start()) < 0) {
+            lowestWritten = place;
+        }
+        return part(place);
     }
 
     /**
@@ -118,9 +146,11 @@ final class Commit {
 
     private CompletableFuture<Outcome> inTwoPhases(int coordinator, Part own, long time) {
         long transaction = caller.groups.random();
-        List<Integer> participants = List.copyOf(parts.keySet());
+        Map<Integer, Part> others = parts();
+        others.remove(coordinator);
+        List<Integer> participants = List.copyOf(others.keySet());
         List<CompletableFuture<Outcome>> prepares = new ArrayList<>();
-        parts.forEach((range, part) -> prepares.add(propose(
+        others.forEach((range, part) -> prepares.add(propose(
                 range,
                 Request.newBuilder()
                         .setTime(time)

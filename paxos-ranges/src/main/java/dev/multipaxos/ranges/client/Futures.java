@@ -1,9 +1,13 @@
 package dev.multipaxos.ranges.client;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.multipaxos.PaxosException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -11,6 +15,8 @@ import org.slf4j.LoggerFactory;
 public final class Futures {
 
     private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
+
+    private static final int WINDOW = 256;
 
     private Futures() {}
 
@@ -29,6 +35,20 @@ public final class Futures {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         ended -> futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** {@return the results of one call per item, in order} A limited number of the calls run concurrently. */
+    public static <T, R> CompletableFuture<List<R>> inWindows(List<T> items, Function<T, CompletableFuture<R>> call) {
+        CompletableFuture<List<R>> results = completedFuture(new ArrayList<>(items.size()));
+        for (int from = 0; from < items.size(); from += WINDOW) {
+            List<T> window = items.subList(from, Math.min(items.size(), from + WINDOW));
+            results = results.thenCompose(
+                    before -> all(window.stream().map(call).toList()).thenApply(more -> {
+                        before.addAll(more);
+                        return before;
+                    }));
+        }
+        return results;
     }
 
     /** Logs the failure of background work that no caller waits for and that is retried later. */

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
@@ -104,7 +105,9 @@ public final class RangeClient {
                             asked -> retryBackoff.pause(() -> TransactionResolver.describe(range, answer.getHolder())));
         }
         routes.forget(range);
-        return retryBackoff.pause(() -> moved(range, keys.toString()));
+        return retryBackoff.isOver()
+                ? failedFuture(new PaxosException.Unavailable(retryBackoff.giveUp(moved(range, keys.toString()))))
+                : retryBackoff.pauseForMove();
     }
 
     static String moved(int range, String keys) {

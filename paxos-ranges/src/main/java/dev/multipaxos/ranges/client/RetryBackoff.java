@@ -58,6 +58,20 @@ public final class RetryBackoff {
         return groups.sleep(Math.floorMod(groups.random(), Math.min(mostNanos, allowedNanos)));
     }
 
+    /**
+     * Pauses while keys move to another range. The pause is a small share of the time waited so far, so that the operation
+     * continues soon after the move has ended.
+     */
+    CompletableFuture<Void> pauseForMove() {
+        pauses++;
+        return groups.sleep(Math.min(2 * PAUSE_NANOS_MIN + passed().toNanos() / 8, FACTOR_MAX * PAUSE_NANOS_MIN));
+    }
+
+    /** Counts a wait that the caller has performed itself. */
+    void countPause() {
+        pauses++;
+    }
+
     private long nextBoundNanos(long firstNanos) {
         return Backoff.delay(firstNanos, FACTOR_MAX * firstNanos, pauses++);
     }

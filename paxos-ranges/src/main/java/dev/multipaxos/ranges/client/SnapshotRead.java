@@ -3,17 +3,21 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A view that reads all ranges at one timestamp. The view's first read chooses the timestamp. Only one asynchronous
- * step at a time may use an instance.
+ * A view that reads all ranges at one timestamp. The view's first read chooses the timestamp. After that read has
+ * completed, further reads may run concurrently.
  */
 public final class SnapshotRead implements Source {
 
@@ -38,9 +42,26 @@ public final class SnapshotRead implements Source {
         this.ageMicros = Math.min(ageMicros, AGE_MICROS_MAX);
     }
 
+    /** {@return a view at a timestamp that this client has already received from a range} */
+    static SnapshotRead at(RangeClient client, long timestamp) {
+        SnapshotRead view = new SnapshotRead(client, 0);
+        view.isFixed = true;
+        view.at = timestamp;
+        view.floor = timestamp;
+        return view;
+    }
+
     /** {@return the view's timestamp; 0 before the first read} */
     public long timestamp() {
         return isFixed ? at : 0;
+    }
+
+    @Override
+    public CompletableFuture<List<Optional<ByteString>>> getAll(List<ByteString> keys, @Nullable Cache cache) {
+        if (isFixed || keys.size() <= 1) {
+            return Futures.inWindows(keys, key -> read(Span.of(key), 1).thenApply(Page::value));
+        }
+        return read(Span.of(keys.get(0)), 1).thenCompose(first -> getAll(keys, cache));
     }
 
     @Override
@@ -49,12 +70,16 @@ public final class SnapshotRead implements Source {
         RetryBackoff retryBackoff = client.caller.retryBackoff();
         return isFixed
                 ? read(keys, limit, reach, retryBackoff)
-                : client.caller.time.now().thenCompose(now -> {
-                    long seen = client.caller.seen();
-                    at = Math.max(now.getLatest(), seen) - ageMicros;
-                    floor = now.getBounded() ? at : seen - ageMicros;
-                    return read(keys, limit, reach, retryBackoff);
-                });
+                : client.routes
+                        .find(keys.start())
+                        .thenCompose(found -> client.caller.time.refreshForView())
+                        .thenCompose(refreshed -> client.caller.time.now())
+                        .thenCompose(now -> {
+                            long seen = client.caller.seen();
+                            at = Math.max(now.getLatest(), seen) - ageMicros;
+                            floor = now.getBounded() ? at : seen - ageMicros;
+                            return read(keys, limit, reach, retryBackoff);
+                        });
     }
 
     private CompletableFuture<Page> read(Span keys, int limit, Groups.Reach reach, RetryBackoff retryBackoff) {
@@ -74,7 +99,7 @@ public final class SnapshotRead implements Source {
         });
     }
 
-    private Page take(Page page) {
+    private synchronized Page take(Page page) {
         isFixed = true;
         at = page.timestamp();
         floor = at;

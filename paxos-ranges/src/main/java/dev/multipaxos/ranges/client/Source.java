@@ -1,9 +1,13 @@
 package dev.multipaxos.ranges.client;
 
+import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** The read interface of transactions and views. Only one asynchronous step at a time may use an instance. */
+/** The read interface of transactions and views.  */
 public interface Source {
 
     /**
@@ -13,4 +17,7 @@ public interface Source {
      * @return a page that starts at the start of the span
      */
     CompletableFuture<Page> read(Span keys, int limit);
+
+    /** Reads several keys concurrently, and returns their values in the same order. The cache may be ignored. */
+    CompletableFuture<List<Optional<ByteString>>> getAll(List<ByteString> keys, @Nullable Cache cache);
 }

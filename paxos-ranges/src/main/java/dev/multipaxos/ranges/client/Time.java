@@ -10,8 +10,11 @@ import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A client's source of time. It never uses the local wall clock directly. It either uses a clock with a guaranteed
@@ -19,6 +22,20 @@ import org.jspecify.annotations.Nullable;
  * since 1970. Thread-safe.
  */
 final class Time {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Time.class);
+
+    /**
+     * With correct clocks, a timestamp is ahead of real time by at most twice the largest error bound plus a round trip.
+     * A timestamp that is further ahead proves that some clock is or was wrong.
+     */
+    private static final long LEAD_MICROS_MAX = 6_000_000;
+
+    /** A range's clock gains one microsecond per commit while it is ahead. This margin covers those commits. */
+    private static final long WRONG_MARGIN_MICROS = 1_000_000;
+
+    /** How long the first view of an idle client waits for the directory. */
+    private static final long REFRESH_NANOS_MAX = 200_000_000;
 
     // How long a reading from a host is used before a new one is requested.
     private static final long BOUNDED_NANOS = 10_000_000;
@@ -39,11 +56,16 @@ final class Time {
     private final Supplier<CompletableFuture<Interval>> remoteClock;
     private volatile @Nullable Reading last;
     private final SharedCall<Reading> remoteRead = new SharedCall<>();
+    private final SharedCall<Long> viewRefresh = new SharedCall<>();
     private volatile long tripNanos; // round-trip time of the last request
+
+    private final AtomicLong wrongUpTo = new AtomicLong(); // No commit waits for a timestamp up to this one.
+    private volatile long refreshedNanos;
 
     Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> remoteClock) {
         this.groups = groups;
         this.own = own;
+        this.refreshedNanos = groups.nanoTime();
         this.remoteClock = remoteClock;
     }
 
@@ -61,6 +83,35 @@ final class Time {
             Futures.logFailure(next); // An estimate is enough, so the caller does not wait for the directory.
         }
         return completedFuture(now(reading));
+    }
+
+    /**
+     * Queries the directory if no view has done so recently, because its response reports range clocks that are ahead. A
+     * directory that is unavailable causes only a short delay.
+     */
+    CompletableFuture<?> refreshForView() {
+        if (groups.nanoTime() - refreshedNanos < HYBRID_NANOS) {
+            return Futures.done();
+        }
+        return viewRefresh.join(() -> CompletableFuture.anyOf(remoteClock.get(), groups.sleep(REFRESH_NANOS_MAX))
+                .handle((first, failure) -> refreshedNanos = groups.nanoTime()));
+    }
+
+    /** {@return whether this client has a bounded clock, and the timestamp comes from a clock that contradicts it} */
+    boolean isFromWrongClock(long timestamp) {
+        Reading reading = last;
+        if (reading == null || !reading.interval().getBounded()) {
+            return false;
+        }
+        long latest = now(reading).getLatest();
+        if (timestamp > latest + LEAD_MICROS_MAX
+                && wrongUpTo.getAndAccumulate(timestamp + WRONG_MARGIN_MICROS, Math::max) < latest) {
+            LOG.warn(
+                    "a range has the timestamp {}, but the time is at most {}, so a clock is or was wrong. Transactions remain correct. Until real time reaches that timestamp, views may miss recent writes of other clients. Compare the clocks of all hosts and clients",
+                    show(timestamp),
+                    show(latest));
+        }
+        return timestamp <= wrongUpTo.get();
     }
 
     private boolean isOld(Reading reading) {
@@ -123,7 +174,7 @@ final class Time {
     /**
      * Performs the commit wait: with a bounded clock, the future completes only once the timestamp is certainly in the
      * past. Any later operation then gets a higher timestamp. If the clock fails meanwhile, the wait extrapolates from
-     * the last reading.
+     * the last reading. The wait is skipped for a timestamp from a wrong clock, which could be hours ahead.
      */
     CompletableFuture<Void> awaitPast(long timestamp, RetryBackoff retryBackoff) {
         Reading reading = last;
@@ -140,7 +191,9 @@ final class Time {
         if (isOld(reading)) {
             Futures.logFailure(renew());
         }
-        if (retryBackoff.isOver()) {
+        if (isFromWrongClock(timestamp)) {
+            return Futures.done();
+        } else if (retryBackoff.isOver()) {
             return failedFuture(new RangesException.WrongClock(retryBackoff.giveUp("the timestamp " + show(timestamp)
                     + " is not certainly in the past, because the time may be as early as "
                     + show(timestamp - leftMicros)

@@ -23,6 +23,8 @@ public final class TransactionResolver {
     /** After waiting this long, a client advances the coordinator's clock so that the transaction can expire. */
     private static final Duration ADVANCE_CLOCK_AFTER = Duration.ofMillis(500);
 
+    private static final long CLOCK_STEP_MICROS = 200_000;
+
     private final Caller caller;
 
     public TransactionResolver(Caller caller) {
@@ -43,13 +45,28 @@ public final class TransactionResolver {
      * @param advancesClock whether to send a command instead of a query; a command advances the coordinator's clock
      */
     public CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock) {
-        Request.Builder ask = Request.newBuilder().setAsk(holder);
+        return resolve(range, holder, advancesClock, 0);
+    }
+
+    /**
+     * With bounded clocks, a coordinator whose clock is far ahead stands still until real time catches up. This method then
+     * advances that clock in small steps, slightly slower than real time, so that the transaction still expires.
+     */
+    private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
+        Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);
         CompletableFuture<Answer> asked = advancesClock
                 ? caller.proposeTimed(holder.getCoordinator(), ask)
                 : caller.read(holder.getCoordinator(), Groups.Reach.LINEARIZABLE, ask);
         return asked.thenCompose(answer -> switch (answer.getStatus()) {
             case OK -> finish(List.of(range), holder.getTransaction(), answer.getTimestamp());
             case LATE, MOVED -> abort(List.of(range), holder.getTransaction());
+            case UNDECIDED ->
+                advancesClock && caller.time.isFromWrongClock(answer.getClock())
+                        ? caller.groups
+                                .sleep(CLOCK_STEP_MICROS * 1_100)
+                                .thenCompose(
+                                        slept -> resolve(range, holder, true, answer.getClock() + CLOCK_STEP_MICROS))
+                        : Futures.done();
             default -> Futures.done();
         });
     }

@@ -1,23 +1,32 @@
 package dev.multipaxos.ranges.machine;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decide;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Counters;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
- * still valid. R1 to R10 are the rules of {@code docs/internals/ranges.md}.
+ * still valid. R1 to R11 are the rules of {@code docs/internals/ranges.md}.
  */
 final class Commits {
 
@@ -28,8 +37,78 @@ final class Commits {
 
     /** Commits a transaction that lies entirely in this range. */
     static Answer.Builder commit(RangeState state, Part part) {
-        Answer.Builder refusal = certify(state, part);
-        return refusal != null ? refusal : write(state, part);
+        return admit(state, part, false, evaluated -> write(state, evaluated));
+    }
+
+    /**
+     * Runs all checks of a part that may write.
+     *
+     * @param accept called if the checks pass, with the part's updates replaced by plain reads and writes
+     */
+    private static Answer.Builder admit(
+            RangeState state, Part part, boolean locksReads, Function<Part, Answer.Builder> accept) {
+        ByteString reserved = state.claims.reservedKey(part, locksReads);
+        if (reserved != null && state.span.contains(reserved)) {
+            return Messages.answer(Status.HELD).addKeys(reserved).setAhead(1);
+        }
+        Part evaluated = part;
+        Version failed = null;
+        if (part.getUpdatesCount() > 0) {
+            Part.Builder builder = part.toBuilder().clearUpdates();
+            failed = evaluate(state, part.getUpdatesList(), builder);
+            evaluated = builder.build();
+        }
+        Answer.Builder refusal = certify(state, evaluated); // A failed update counts only if its key is not held.
+        if (refusal != null) {
+            return refusal;
+        } else if (failed != null) {
+            return Messages.answer(Status.FAILED).addVersions(failed);
+        }
+        String full = state.claims.full();
+        return full != null && growth(state, evaluated) > 0 ? Messages.invalid(full) : accept.apply(evaluated);
+    }
+
+    /**
+     * Adds a read or a write to a part for each update, up to the first update that fails (R11).
+     *
+     * @return the version on which an update failed, or null. A value that is no number is replaced by an empty one
+     */
+    private static @Nullable Version evaluate(RangeState state, List<Update> updates, Part.Builder part) {
+        for (Update update : updates) {
+            ByteString key = update.getKey();
+            Version newest = state.versions.newest(key);
+            ByteString value = newest != null && newest.hasValue() ? newest.getValue() : null;
+            try {
+                ByteString result = Counters.apply(key, value, update.getStepsList());
+                if (update.getWrites()) {
+                    part.addWrites(Versions.version(key, 0, result));
+                } else {
+                    part.addReads(readNow(state, update.getKey()));
+                }
+            } catch (CheckFailedException e) {
+                part.addReads(readNow(state, key));
+                return Versions.version(
+                        key,
+                        newest == null ? 0 : newest.getTimestamp(),
+                        value == null || value.size() == Long.BYTES ? value : ByteString.EMPTY);
+            }
+        }
+        return null;
+    }
+
+    private static Relied.Builder readNow(RangeState state, ByteString key) {
+        return Relied.newBuilder().setKeys(Keys.newBuilder().setStart(key)).setSince(state.clock);
+    }
+
+    /** {@return by how many bytes a part changes the size of the range, once old versions are collected} */
+    private static long growth(RangeState state, Part part) {
+        long bytes = 0;
+        for (Version write : part.getWritesList()) {
+            Version old = state.versions.newest(write.getKey());
+            bytes += write.hasValue() ? Versions.bytes(write) : 0;
+            bytes -= old != null && old.hasValue() ? Versions.bytes(old) : 0;
+        }
+        return bytes;
     }
 
     private static Answer.Builder write(RangeState state, Part part) {
@@ -41,10 +120,10 @@ final class Commits {
         if (state.preparedTransactions.has(prepare.getTransaction())) {
             return Messages.invalid("transaction " + prepare.getTransaction() + " is prepared already");
         }
-        Answer.Builder refusal = certify(state, prepare.getPart());
-        if (refusal != null) {
-            return refusal;
-        }
+        return admit(state, prepare.getPart(), true, evaluated -> hold(state, prepare, evaluated));
+    }
+
+    private static Answer.Builder hold(RangeState state, Prepare prepare, Part part) {
         long timestamp = ++state.clock;
         Holder holder = Holder.newBuilder()
                 .setTransaction(prepare.getTransaction())
@@ -54,7 +133,7 @@ final class Commits {
         state.preparedTransactions.add(Held.newBuilder()
                 .setHolder(holder)
                 .setTimestamp(timestamp)
-                .setPart(prepare.getPart())
+                .setPart(part)
                 .build());
         return Messages.answer(Status.OK).setTimestamp(timestamp).setHolder(holder);
     }
@@ -149,14 +228,17 @@ final class Commits {
 
     /** {@return a key that may have changed after the timestamp {@code since}; null if no key has changed (R1)} */
     private static @Nullable ByteString changed(RangeState state, Span keys, long since) {
-        Version newest = state.versions.first(keys);
-        if (since < state.versions.completeFrom() && (newest == null || !keys.isOneKey())) {
+        Iterator<Chain> chains = state.versions.keysIn(keys);
+        if (since < state.versions.completeFrom() && (!chains.hasNext() || !keys.isOneKey())) {
             return keys.start(); // A deletion after the read may have been garbage-collected.
         }
-        while (newest != null && newest.getTimestamp() <= since) {
-            newest = state.versions.next(keys, newest);
+        while (chains.hasNext()) {
+            Chain chain = chains.next();
+            if (requireNonNull(chain.newest).getTimestamp() > since) {
+                return chain.key;
+            }
         }
-        return newest == null ? null : newest.getKey();
+        return null;
     }
 
     private static Answer.Builder held(ByteString key, Held by) {

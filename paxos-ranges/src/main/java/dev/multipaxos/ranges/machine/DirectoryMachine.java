@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -37,6 +38,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     private static final int PAGE = 128;
 
     private final Supplier<Interval> clock;
+    private final BooleanSupplier allReadFormat2;
 
     /** The routes by start key. Together they cover all keys. */
     private final NavigableMap<ByteString, Route> routes = new TreeMap<>(Span.ORDER);
@@ -46,11 +48,19 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     private long lastTransfer;
 
     /**
+     * The highest range clock that a host has reported. Clients start their views from it. It is not part of snapshots,
+     * because the hosts report it again.
+     */
+    private long highestClock;
+
+    /**
      * Creates a directory with one range.
      *
      * @param clock this host's clock, which clients query; no command depends on this clock
+     * @param allReadFormat2 whether all hosts are known to read format 2; only queries report this
      */
-    public DirectoryMachine(Supplier<Interval> clock) {
+    public DirectoryMachine(Supplier<Interval> clock, BooleanSupplier allReadFormat2) {
+        this.allReadFormat2 = allReadFormat2;
         this.clock = clock;
         put(Span.ALL, GroupNames.FIRST, false);
     }
@@ -64,6 +74,10 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
             case CANCEL -> onCancel(command.getCancel());
             case SWITCH -> onSwitch(command.getSwitch());
             case END -> onEnd(command.getEnd());
+            case HEAR -> {
+                highestClock = Math.max(highestClock, RangeMachine.isTime(command.getSeen()) ? command.getSeen() : 0);
+                yield Messages.answer(Status.OK);
+            }
             default -> Messages.invalid(command.getKindCase() + " is no command of the directory");
         };
         return answer.build();
@@ -175,7 +189,9 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
             case NOW -> readClock(answer);
             default -> answer = Messages.invalid(query.getKindCase() + " is no query of the directory");
         }
-        return answer.build();
+        return answer.setClock(highestClock)
+                .setFormat(allReadFormat2.getAsBoolean() ? Messages.FORMAT_2 : 0)
+                .build();
     }
 
     private void readClock(Answer.Builder answer) {
@@ -224,7 +240,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     public void restore(InputStream stream) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(stream);
         DirectoryHead head = Messages.next(in, DirectoryHead.parser());
-        Messages.checkFormat(head.getFormat());
+        Messages.checkFormat(head.getFormat(), Messages.FORMAT);
         lastRange = head.getLastRange();
         lastTransfer = head.getLastTransfer();
         routes.clear();

@@ -6,7 +6,6 @@ import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +24,7 @@ final class PreparedTransactions {
 
     // The transactions that read a key or span, ordered by id so that all members report the same transaction.
     private final Map<ByteString, NavigableSet<Long>> keyReaders = new HashMap<>();
-    private final Map<Long, NavigableMap<ByteString, Span>> spansByReader = new TreeMap<>();
+    private final Map<Long, SpanSet> spansByReader = new TreeMap<>();
 
     void add(Held held) {
         long transaction = held.getHolder().getTransaction();
@@ -42,24 +41,8 @@ final class PreparedTransactions {
             }
         }
         if (!spans.isEmpty()) {
-            spansByReader.put(transaction, outermost(spans));
+            spansByReader.put(transaction, new SpanSet(spans.stream()));
         }
-    }
-
-    /**
-     * {@return the spans that are not contained in another span, by start key} In the result, a span that starts later
-     * also ends later. To find out whether a key is covered, it is therefore enough to check the last span that starts
-     * at or below the key.
-     */
-    private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
-        spans.sort(Comparator.comparing(Span::start, Span.ORDER));
-        NavigableMap<ByteString, Span> byStart = new TreeMap<>(Span.ORDER);
-        for (Span span : spans) {
-            if (byStart.isEmpty() || !byStart.lastEntry().getValue().contains(span)) {
-                byStart.put(span.start(), span);
-            }
-        }
-        return byStart;
     }
 
     /**
@@ -125,9 +108,8 @@ final class PreparedTransactions {
         if (readers != null) {
             return byTransaction.get(readers.first());
         }
-        for (Map.Entry<Long, NavigableMap<ByteString, Span>> reader : spansByReader.entrySet()) {
-            Map.Entry<ByteString, Span> below = reader.getValue().floorEntry(key);
-            if (below != null && below.getValue().contains(key)) {
+        for (Map.Entry<Long, SpanSet> reader : spansByReader.entrySet()) {
+            if (reader.getValue().contains(key)) {
                 return byTransaction.get(reader.getKey());
             }
         }

@@ -1,24 +1,24 @@
 package dev.multipaxos.ranges.machine;
 
-import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
-import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
 
-/** The state machine of one range. It never throws an exception; an invalid request gets a response that rejects it. */
+/** The state machine of one range. An invalid request causes no exception, but gets a response that rejects it. */
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
     /** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
@@ -27,39 +27,87 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     /** Timestamps must be below this limit, so that adding them cannot overflow. */
     private static final long TIMESTAMP_MAX = 1L << 61;
 
-    private final Supplier<Optional<GroupStatus>> status;
+    private static final int REPORTED_STEP_BYTES = 4 << 10;
+
+    private final ReplicaHost host;
     private final Traffic traffic = new Traffic();
     private RangeState state;
+    private long reportedBytes;
 
     /**
-     * Creates an empty range.
+     * Creates an empty range in the heap.
      *
      * @param name the name of the range's group
-     * @param status returns the group's status on this host without blocking
      */
-    public RangeMachine(String name, Supplier<Optional<GroupStatus>> status) {
-        this.status = status;
-        this.state = new RangeState(name.equals(GroupNames.of(GroupNames.FIRST)) ? Span.ALL : Span.NONE);
+    public RangeMachine(String name, ReplicaHost host) {
+        this.host = host;
+        this.state =
+                new RangeState(name.equals(GroupNames.of(GroupNames.FIRST)) ? Span.ALL : Span.NONE, new Versions());
+    }
+
+    RangeState state() {
+        return state;
+    }
+
+    void replaceState(RangeState replacement) {
+        state = replacement;
+        reportSize();
     }
 
     @Override
     public Answer apply(Context at, Request command) {
-        Answer.Builder answer = isTime(command.getTime())
-                        && isTime(command.getSeen())
-                        && isTime(command.getFinish().getTimestamp())
-                ? execute(at, command)
-                : Messages.invalid("a time of the command is out of range");
+        long logTime = micros(at.logTime());
+        Answer answer;
+        if (command.hasBatch()) {
+            Answer.Builder all = Messages.answer(Status.OK);
+            command.getBatch().getRequestsList().forEach(one -> all.addBatch(applyOne(logTime, one)));
+            answer = all.build();
+        } else {
+            answer = applyOne(logTime, command);
+        }
         state.collect();
-        return answer.setClock(state.clock).build();
+        reportSize();
+        return answer;
     }
 
-    private static boolean isTime(long micros) {
+    private Answer applyOne(long logTime, Request command) {
+        if (command.getFormat() >= Messages.FORMAT_2) {
+            state.format = Messages.FORMAT_2;
+        }
+        return complete(
+                isTime(command.getTime())
+                                && isTime(command.getSeen())
+                                && isTime(command.getFinish().getTimestamp())
+                        ? execute(logTime, command)
+                        : Messages.invalid("a time of the command is out of range"));
+    }
+
+    /** In format 1, a result must have the same bytes as in earlier versions, which do not report a format. */
+    private Answer complete(Answer.Builder answer) {
+        return answer.setClock(state.clock)
+                .setFormat(state.format == Messages.FORMAT ? 0 : state.format)
+                .build();
+    }
+
+    private void reportSize() {
+        if (Math.abs(state.versions.bytes() - reportedBytes) >= REPORTED_STEP_BYTES) {
+            reportedBytes = state.versions.bytes();
+            host.onResized(reportedBytes);
+        }
+    }
+
+    static boolean isTime(long micros) {
         return micros >= 0 && micros < TIMESTAMP_MAX;
     }
 
-    private Answer.Builder execute(Context at, Request command) {
+    private Answer.Builder execute(long logTime, Request command) {
         return switch (command.getKindCase()) {
-            case COMMIT, PREPARE, DECIDE, ASK, HEAR -> executeTimed(micros(at.logTime()), command);
+            case COMMIT, PREPARE, DECIDE, ASK, HEAR -> executeTimed(logTime, command);
+            case CLAIM -> claim(command.getClaim());
+            case RELEASE -> {
+                state.claims.release(command.getRelease());
+                yield Messages.answer(Status.OK);
+            }
             case FINISH -> Commits.finish(state, command.getFinish());
             case FORGET -> Commits.forget(state, command.getForget());
             case EXPECT -> TransferSteps.expect(state, command.getExpect());
@@ -70,6 +118,18 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
             case DROP -> TransferSteps.drop(state, command.getDrop());
             default -> Messages.invalid(command.getKindCase() + " is no command of a range");
         };
+    }
+
+    private Answer.Builder claim(Claim claim) {
+        Claim.Builder stored = claim.toBuilder();
+        if (claim.hasPin() && claim.getPin().getTimestamp() == 0) {
+            stored.getPinBuilder().setTimestamp(state.clock);
+        }
+        return state.claims.put(stored.build()) ? turn(claim.getId()) : Messages.answer(Status.HELD);
+    }
+
+    private Answer.Builder turn(long claim) {
+        return Messages.answer(Status.OK).setAhead(state.claims.ahead(claim));
     }
 
     private Answer.Builder executeTimed(long logTime, Request command) {
@@ -100,6 +160,19 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
 
     @Override
     public Answer query(Request query) {
+        if (!query.hasBatch()) {
+            return queryOne(query);
+        }
+        Answer.Builder all = Messages.answer(Status.OK);
+        for (int i = 0, bytes = 0; i < query.getBatch().getRequestsCount() && bytes < Reads.PAGE_BYTES; i++) {
+            Answer answer = queryOne(query.getBatch().getRequests(i));
+            all.addBatch(answer);
+            bytes += answer.getSerializedSize();
+        }
+        return all.build();
+    }
+
+    private Answer queryOne(Request query) {
         Answer.Builder answer = switch (query.getKindCase()) {
             case READ -> {
                 traffic.count(query.getRead().getKeys().getStart());
@@ -109,15 +182,16 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
             case ASK -> Commits.ask(state, query.getAsk());
             case CHANGES -> Reads.changes(state, query.getChanges());
             case EXPORT -> TransferSteps.export(state, query.getExport());
-            case DESCRIBE -> describe(query.getDescribe());
+            case DESCRIBE -> describe(query);
+            case TURN -> turn(query.getTurn());
             default -> Messages.invalid(query.getKindCase() + " is no query of a range");
         };
-        return answer.setClock(state.clock).build();
+        return complete(answer);
     }
 
-    private Answer.Builder describe(Measure measure) {
-        Summary.Builder summary = Summaries.of(state, traffic, measure);
-        status.get().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
+    private Answer.Builder describe(Request query) {
+        Summary.Builder summary = Summaries.of(state, traffic, query).setPinBytes(host.pinBytes());
+        host.status().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
         return Messages.answer(Status.OK).setSummary(summary);
     }
 
@@ -128,12 +202,14 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
 
     @Override
     public Snapshot snapshot() {
-        return state.snapshot();
+        List<Version> all = new ArrayList<>();
+        state.versions.all().forEach(all::add);
+        return state.snapshot(all, all.size());
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
-        state = RangeState.restore(in);
+        replaceState(RangeState.restore(in, new Versions(), () -> {}));
     }
 
     /** {@return the instant as a timestamp, in microseconds since 1970} */

@@ -1,12 +1,15 @@
 package dev.multipaxos.ranges.machine;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
 import dev.multipaxos.ranges.proto.RangesProto.Owned;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.Pin;
 import dev.multipaxos.ranges.proto.RangesProto.RangeHead;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -29,12 +32,19 @@ final class RangeState {
     /** How long a version remains readable after it is overwritten. */
     private static final long KEPT_MICROS = 60_000_000;
 
+    /** A larger step of the clock does not count as elapsed time for old versions. */
+    private static final long JUMP_MICROS = 15_000_000;
+
+    /** The size of overwritten versions that a range keeps while the heap of one of its hosts is full. */
+    private static final long HIDDEN_BYTES_IF_FULL = 1 << 20;
+
     private static final long STEP_MICROS_MIN = 100_000;
     private static final long STEP_MICROS_MAX = 1_000_000;
     private static final int DIGESTED_MAX = 2_000;
     private static final int DIGESTED_BYTES_MAX = 4 << 20;
 
-    final Versions versions = new Versions();
+    final Versions versions;
+    final Claims claims = new Claims();
     final PreparedTransactions preparedTransactions = new PreparedTransactions();
     final RecentWrites recent = new RecentWrites();
 
@@ -43,6 +53,11 @@ final class RangeState {
 
     /** The highest timestamp assigned or observed. It never decreases. */
     long clock;
+
+    int format = Messages.FORMAT;
+
+    /** The clock value after its last jump. */
+    private long jumpedTo;
 
     // The clock and the log time at the last step of followLog.
     private long markedClock;
@@ -64,11 +79,19 @@ final class RangeState {
     /** The clock value at which this range stopped serving the keys of the outgoing transfer; empty until then. */
     OptionalLong sealedAt = OptionalLong.empty();
 
-    RangeState(Span span) {
+    /** The outgoing keys below this key have been deleted. This only saves work, so members may differ in it. */
+    @Nullable
+    ByteString droppedBelow;
+
+    RangeState(Span span, Versions versions) {
+        this.versions = versions;
         this.span = span;
     }
 
     void advanceClock(long timestamp) {
+        if (format >= Messages.FORMAT_2 && timestamp - clock > JUMP_MICROS) {
+            jumpedTo = timestamp;
+        }
         clock = Math.max(clock, timestamp);
     }
 
@@ -89,7 +112,7 @@ final class RangeState {
 
     /** {@return the lowest timestamp that can still be read} */
     long horizon() {
-        return Math.max(clock - KEPT_MICROS, versions.completeFrom());
+        return versions.completeFrom();
     }
 
     /**
@@ -107,22 +130,48 @@ final class RangeState {
 
     void write(Part part, long timestamp) {
         for (Version write : part.getWritesList()) {
-            Version version = write.toBuilder().setTimestamp(timestamp).build();
-            versions.add(version);
-            recent.add(version);
+            recent.add(versions.add(write, timestamp), giving != null);
+        }
+        if (part.getReservation() != 0) {
+            claims.release(part.getReservation());
         }
     }
 
     void collect() {
-        versions.collect(clock - KEPT_MICROS, clock, isTransferring());
+        versions.collect(this::oldestToKeep, isTransferring());
         recent.collect(clock - KEPT_MICROS);
     }
 
-    Snapshot snapshot() {
-        List<Version> all = versions.copy();
+    /** {@return the lowest timestamp that must remain readable} */
+    private long oldestToKeep() {
+        long hidden = versions.hiddenBytes();
+        if (claims.full() != null && hidden > HIDDEN_BYTES_IF_FULL) {
+            return clock;
+        }
+        long oldest = clock - KEPT_MICROS;
+        if (hidden > Versions.HIDDEN_BYTES_MAX) {
+            oldest = clock;
+        } else if (jumpedTo != 0 && oldest < jumpedTo) {
+            oldest = 0; // Views that began just before the jump still need their versions.
+        }
+        for (int i = 0; i < claims.pins().size(); i++) {
+            Pin pin = claims.pins().get(i).getPin();
+            if (hidden <= pin.getBytes() && pin.getTimestamp() >= horizon()) {
+                oldest = Math.min(oldest, pin.getTimestamp());
+            }
+        }
+        return oldest;
+    }
+
+    /** {@return a snapshot of this state with the given versions, which must not change afterwards} */
+    Snapshot snapshot(Iterable<Version> all, long count) {
         return Messages.snapshot(
-                head().setVersions(all.size()).build(),
-                List.of(List.copyOf(preparedTransactions.all()), List.copyOf(decided.values()), all));
+                head().setVersions(Math.toIntExact(count)).build(),
+                List.of(
+                        List.copyOf(preparedTransactions.all()),
+                        List.copyOf(decided.values()),
+                        List.copyOf(claims.all()),
+                        all));
     }
 
     private RangeHead.Builder head() {
@@ -135,7 +184,9 @@ final class RangeState {
         }
         sealedAt.ifPresent(owned::setSealedAt);
         return RangeHead.newBuilder()
-                .setFormat(Messages.FORMAT)
+                .setFormat(format)
+                .setJumpedTo(jumpedTo)
+                .setClaims(claims.all().size())
                 .setClock(clock)
                 .setMarkedClock(markedClock)
                 .setMarkedLogTime(markedLogTime)
@@ -145,12 +196,19 @@ final class RangeState {
                 .setDecisions(decided.size());
     }
 
-    static RangeState restore(InputStream stream) throws IOException {
+    /**
+     * Reads a snapshot.
+     *
+     * @param afterVersion called after each version has been added to {@code versions}
+     */
+    static RangeState restore(InputStream stream, Versions versions, Runnable afterVersion) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(stream);
         RangeHead head = Messages.next(in, RangeHead.parser());
-        Messages.checkFormat(head.getFormat());
+        Messages.checkFormat(head.getFormat(), Messages.FORMAT_2);
         Owned owned = head.getOwned();
-        RangeState state = new RangeState(Span.of(owned.getKeys()));
+        RangeState state = new RangeState(Span.of(owned.getKeys()), versions);
+        state.format = head.getFormat();
+        state.jumpedTo = head.getJumpedTo();
         state.clock = head.getClock();
         state.markedClock = head.getMarkedClock();
         state.markedLogTime = head.getMarkedLogTime();
@@ -167,8 +225,12 @@ final class RangeState {
             Decision decision = Messages.next(in, Decision.parser());
             state.decided.put(decision.getTransaction(), decision);
         }
+        for (int left = head.getClaims(); left > 0; left--) {
+            state.claims.put(Messages.next(in, Claim.parser()));
+        }
         for (int left = head.getVersions(); left > 0; left--) {
             state.versions.add(Messages.next(in, Version.parser()));
+            afterVersion.run();
         }
         return state;
     }
@@ -177,10 +239,8 @@ final class RangeState {
     long digest(long seed) {
         CRC32C sum = new CRC32C();
         sum.update(head().build().toByteArray());
-        Iterator<Version> some = versions.fromAnywhere(new SplittableRandom(seed))
-                .limit(DIGESTED_MAX)
-                .iterator();
-        for (long bytes = 0; some.hasNext() && bytes < DIGESTED_BYTES_MAX; ) {
+        Iterator<Version> some = versions.fromAnywhere(new SplittableRandom(seed));
+        for (long count = 0, bytes = 0; count < DIGESTED_MAX && bytes < DIGESTED_BYTES_MAX && some.hasNext(); count++) {
             byte[] version = some.next().toByteArray();
             sum.update(version);
             bytes += version.length;

@@ -9,6 +9,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -63,11 +64,12 @@ final class Reads {
         Answer.Builder page = Messages.answer(Status.OK).setTimestamp(at);
         int examined = 0;
         long bytes = 0;
-        for (Version newest = versions.first(keys); newest != null; newest = versions.next(keys, newest)) {
+        for (Iterator<Chain> chains = versions.keysIn(keys); chains.hasNext(); ) {
+            Chain chain = chains.next();
             if (page.getVersionsCount() >= Math.max(limit, 1) || bytes >= PAGE_BYTES || examined++ >= EXAMINED_MAX) {
-                return page.setRest(Version.newBuilder().setKey(newest.getKey()));
+                return page.setRest(Version.newBuilder().setKey(chain.key));
             }
-            Version seen = newest.getTimestamp() <= at ? newest : versions.at(newest.getKey(), at);
+            Version seen = chain.at(at);
             if (seen != null) {
                 page.setNewest(Math.max(page.getNewest(), seen.getTimestamp()));
             }
@@ -90,7 +92,7 @@ final class Reads {
             return Messages.answer(Status.MOVED);
         }
         List<ByteString> changed = Stream.concat(
-                        state.recent.above(cached.getSince(), keys).map(Version::getKey),
+                        state.recent.above(cached.getSince(), keys).map(VersionId::key),
                         state.preparedTransactions.writesIn(keys).keySet().stream())
                 .distinct()
                 .toList();

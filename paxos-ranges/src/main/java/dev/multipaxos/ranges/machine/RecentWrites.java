@@ -1,6 +1,5 @@
 package dev.multipaxos.ranges.machine;
 
-import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -15,29 +14,44 @@ final class RecentWrites {
     private static final int COUNT_MAX = 4_096;
     private static final long BYTES_MAX = 4 << 20;
 
-    private final Deque<Version> versions = new ArrayDeque<>();
+    private Deque<VersionId> versions = new ArrayDeque<>();
     private long bytes;
     private long completeAbove; // The queue has every version whose timestamp is above this value.
 
-    void add(Version version) {
+    /**
+     * Adds a version.
+     *
+     * @param isGiving whether keys are being copied to another range. The list is longer then, so that the last round
+     *     of copying, during which the keys are unavailable, need not scan all keys
+     */
+    void add(VersionId version, boolean isGiving) {
         versions.addLast(version);
-        bytes += Versions.bytes(version);
-        while (versions.size() > COUNT_MAX || bytes > BYTES_MAX) {
+        bytes += version.bytes();
+        while ((versions.size() > COUNT_MAX && !isGiving) || bytes > BYTES_MAX) {
             forgetOldest();
         }
     }
 
-    /** Discards the versions at or below the horizon, which is the lowest timestamp that can still be read. */
+    /** Discards the versions at or below a timestamp. */
     void collect(long horizon) {
-        while (!versions.isEmpty() && versions.getFirst().getTimestamp() <= horizon) {
+        while (!versions.isEmpty() && versions.getFirst().timestamp() <= horizon) {
             forgetOldest();
         }
+    }
+
+    void clear() {
+        collect(Long.MAX_VALUE);
+        versions = new ArrayDeque<>();
     }
 
     private void forgetOldest() {
-        Version oldest = versions.removeFirst();
-        bytes -= Versions.bytes(oldest);
-        completeAbove = Math.max(completeAbove, oldest.getTimestamp());
+        VersionId oldest = versions.removeFirst();
+        bytes -= oldest.bytes();
+        completeAbove = Math.max(completeAbove, oldest.timestamp());
+    }
+
+    long bytes() {
+        return bytes;
     }
 
     /**
@@ -52,7 +66,7 @@ final class RecentWrites {
         return since >= completeAbove;
     }
 
-    Stream<Version> above(long since, Span span) {
-        return versions.stream().filter(version -> version.getTimestamp() > since && span.contains(version.getKey()));
+    Stream<VersionId> above(long since, Span span) {
+        return versions.stream().filter(version -> version.timestamp() > since && span.contains(version.key()));
     }
 }

@@ -28,13 +28,20 @@ final class Traffic {
 
     /** Counts a request and samples one of its keys, chosen round-robin. */
     void count(Part part) {
-        int keys = part.getReadsCount() + part.getWritesCount();
-        if (keys > 0) {
-            int index = (int) (calls % keys);
+        int reads = part.getReadsCount();
+        int plain = reads + part.getWritesCount();
+        int keys = plain + part.getUpdatesCount();
+        if (keys == 0) {
+            return;
+        }
+        int index = (int) (calls % keys);
+        if (index < reads) {
+            count(part.getReads(index).getKeys().getStart());
+        } else {
             count(
-                    index < part.getReadsCount()
-                            ? part.getReads(index).getKeys().getStart()
-                            : part.getWrites(index - part.getReadsCount()).getKey());
+                    index < plain
+                            ? part.getWrites(index - reads).getKey()
+                            : part.getUpdates(index - plain).getKey());
         }
     }
 

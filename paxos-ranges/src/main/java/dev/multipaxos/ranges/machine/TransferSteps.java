@@ -11,11 +11,9 @@ import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
-import java.util.Collection;
-import java.util.NavigableSet;
+import java.util.List;
 import java.util.OptionalLong;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * has ended in this range.
  */
 final class TransferSteps {
+
+    /** The size of the versions that one command deletes or one query examines. Other requests wait meanwhile. */
+    static final int STEP_BYTES = 512 << 10;
 
     private TransferSteps() {}
 
@@ -52,7 +53,8 @@ final class TransferSteps {
         Span keys = given(state);
         Answer.Builder piece = Messages.answer(Status.OK)
                 .setTimestamp(state.safeTimestamp(keys))
-                .setCompleteFrom(state.versions.completeFrom());
+                .setCompleteFrom(state.versions.completeFrom())
+                .addAllPins(state.claims.pins());
         if (state.sealedAt.isPresent()) {
             Held held = state.preparedTransactions.anyHolder(keys);
             if (held != null) {
@@ -60,30 +62,37 @@ final class TransferSteps {
             }
             piece.setDrained(true);
         }
-        int examined = 0;
+        long examined = 0;
         long bytes = 0;
         for (Version version : candidates(state, export)) {
             if (version.getTimestamp() > export.getSince()) {
                 piece.addVersions(version);
                 bytes += version.getSerializedSize();
             }
-            if (bytes >= Reads.PAGE_BYTES || ++examined >= Reads.EXAMINED_MAX) {
+            examined += Versions.bytes(version);
+            if (bytes >= Reads.PAGE_BYTES || examined >= STEP_BYTES) {
                 return piece.setRest(version.toBuilder().clearValue());
             }
         }
         return piece;
     }
 
-    private static Collection<Version> candidates(RangeState state, Export export) {
+    private static Iterable<Version> candidates(RangeState state, Export export) {
         Span keys = given(state);
-        NavigableSet<Version> versions = export.getSince() > 0 && state.recent.reachesBackTo(export.getSince())
-                ? state.recent
-                        .above(export.getSince(), keys)
-                        .collect(Collectors.toCollection(() -> new TreeSet<>(Versions.ORDER)))
-                : state.versions.in(keys);
-        return export.hasAfter() && keys.contains(export.getAfter().getKey())
-                ? versions.tailSet(export.getAfter(), false)
-                : versions;
+        Version after = export.hasAfter() && keys.contains(export.getAfter().getKey()) ? export.getAfter() : null;
+        if (export.getSince() <= 0 || !state.recent.reachesBackTo(export.getSince())) {
+            return state.versions.in(keys, after);
+        }
+        List<Version> written = state.recent
+                .above(export.getSince(), keys)
+                .map(id -> Versions.version(id.key(), id.timestamp(), null))
+                .filter(version -> after == null || Versions.ORDER.compare(version, after) > 0)
+                .sorted(Versions.ORDER)
+                .toList();
+        return () -> written.stream()
+                .flatMap(version ->
+                        Stream.ofNullable(state.versions.get(new VersionId(version.getTimestamp(), version.getKey()))))
+                .iterator();
     }
 
     static Answer.Builder seal(RangeState state, long transfer) {
@@ -101,7 +110,15 @@ final class TransferSteps {
         if (!gives(state, transfer) || state.sealedAt.isEmpty()) {
             return unknown(state, transfer);
         }
-        state.versions.drop(given(state));
+        Span rest = state.versions.drop(
+                state.droppedBelow == null ? given(state) : given(state).from(state.droppedBelow),
+                state.format >= Messages.FORMAT_2 ? STEP_BYTES : Long.MAX_VALUE);
+        if (!rest.isEmpty()) {
+            state.sealedAt = OptionalLong.of(0); // Views must no longer read the partly deleted keys.
+            state.droppedBelow = rest.start();
+            return Messages.answer(Status.UNDECIDED);
+        }
+        state.droppedBelow = null;
         state.giving = null;
         state.sealedAt = OptionalLong.empty();
         state.lastTransfer = transfer;
@@ -145,6 +162,7 @@ final class TransferSteps {
         piece.getVersionsList().stream()
                 .filter(version -> keys.contains(version.getKey()))
                 .forEach(state.versions::add);
+        piece.getPinsList().forEach(state.claims::put);
         state.taking = taking.toBuilder()
                 .setCopied(Math.max(taking.getCopied(), piece.getCopied()))
                 .build();

@@ -1,17 +1,18 @@
 package dev.multipaxos.ranges.machine;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.StoredRange;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Versions {
 
-    /** The approximate heap usage of a version, excluding its key and value. */
-    private static final int OVERHEAD_BYTES = 160;
+    /** The size of a version, excluding its key and value. It approximates heap usage, and is part of the format. */
+    static final int OVERHEAD_BYTES = 160;
 
     /**
      * If the overwritten versions together exceed this size, they are garbage-collected early. Without this limit, the
@@ -41,90 +42,175 @@ final class Versions {
         return byKey != 0 ? byKey : Long.compare(other.getTimestamp(), one.getTimestamp());
     };
 
-    private final NavigableSet<Version> all = new TreeSet<>(ORDER);
+    private final Chains chains;
 
-    /** If a version is a deletion or overwrites an older version, it is in this queue or in {@code keptDeletions}. */
-    private final Queue<Version> hiding =
-            new PriorityQueue<>(Comparator.comparingLong(Version::getTimestamp).thenComparing(ORDER));
+    /**
+     * If a version is a deletion or overwrites an older version, it is in this queue or in {@code keptDeletions}. Both
+     * queues may also have entries for versions that no longer exist.
+     */
+    private final ExpiryQueue hiding;
 
-    private final List<Version> keptDeletions = new ArrayList<>();
+    private final ExpiryQueue keptDeletions;
+    private long count;
     private long bytes;
     private long hiddenBytes;
     private long completeFrom;
 
+    /** Creates an empty set of versions in the heap. */
+    Versions() {
+        this(new HeapChains(), new ExpiryQueue(), new ExpiryQueue(), StoredRange.getDefaultInstance());
+    }
+
+    Versions(Chains chains, ExpiryQueue hiding, ExpiryQueue keptDeletions, StoredRange sizes) {
+        this.chains = chains;
+        this.hiding = hiding;
+        this.keptDeletions = keptDeletions;
+        this.count = sizes.getVersions();
+        this.bytes = sizes.getBytes();
+        this.hiddenBytes = sizes.getOverwrittenBytes();
+    }
+
     /** Adds a version unless it is already present. */
     void add(Version version) {
-        if (!all.add(version)) {
-            return;
+        add(version, version.getTimestamp());
+    }
+
+    /** Adds a write as the version with the given timestamp, unless that version is already present. */
+    VersionId add(Version write, long timestamp) {
+        Chain chain = chains.edit(write.getKey());
+        VersionId id = new VersionId(timestamp, chain.key);
+        Version older = chain.at(timestamp);
+        if (older != null && older.getTimestamp() == timestamp) {
+            return id;
         }
-        bytes += bytes(version);
-        Version older = ofSameKey(version, all.higher(version));
-        Version newer = ofSameKey(version, all.lower(version));
-        if (!version.hasValue() || older != null) {
-            hiding.add(version);
+        count++;
+        bytes += bytes(write);
+        if (!write.hasValue() || older != null) {
+            hiding.add(id);
         }
-        if (newer != null) {
-            hiding.add(newer);
-            hiddenBytes += bytes(version);
+        if (chain.newest != null && chain.newest.getTimestamp() > timestamp) {
+            hiding.add(new VersionId(chain.timestampAfter(timestamp), chain.key));
+            hiddenBytes += bytes(write);
         } else if (older != null) {
             hiddenBytes += bytes(older);
         }
+        chain.add(version(chain.key, timestamp, write.hasValue() ? write.getValue() : null));
+        return id;
     }
 
-    /** {@return the newest version of a key at or below a timestamp; null if there is none} */
+    static Version version(ByteString key, long timestamp, @Nullable ByteString value) {
+        Version.Builder version = Version.newBuilder().setKey(key).setTimestamp(timestamp);
+        return value == null ? version.build() : version.setValue(value).build();
+    }
+
     @Nullable
-    Version at(ByteString key, long timestamp) {
-        Version place = place(key, timestamp);
-        return ofSameKey(place, all.ceiling(place));
+    Version newest(ByteString key) {
+        Chain chain = chains.get(key);
+        return chain == null ? null : chain.newest;
     }
 
-    /** {@return the newest version of the lowest key in a span; null if there is none} */
     @Nullable
-    Version first(Span span) {
-        return within(span, all.ceiling(place(span.start(), Long.MAX_VALUE)));
+    Version get(VersionId id) {
+        Chain chain = chains.get(id.key());
+        Version version = chain == null ? null : chain.at(id.timestamp());
+        return version != null && version.getTimestamp() == id.timestamp() ? version : null;
     }
 
-    /** {@return the newest version of the next key in a span; null if there is none} */
-    @Nullable
-    Version next(Span span, Version before) {
-        return span.isOneKey() ? null : within(span, all.higher(place(before.getKey(), Long.MIN_VALUE)));
-    }
-
-    /** {@return a view of all versions in a non-empty span} */
-    NavigableSet<Version> in(Span span) {
-        return all.subSet(place(span.start(), Long.MAX_VALUE), true, place(span.end(), Long.MAX_VALUE), false);
+    /** {@return the keys in a non-empty span that have versions} */
+    Iterator<Chain> keysIn(Span span) {
+        if (!span.isOneKey()) {
+            return chains.scan(span.start(), span.end(), false);
+        }
+        Chain chain = chains.get(span.start());
+        return chain == null || chain.newest == null
+                ? Collections.emptyIterator()
+                : List.of(chain).iterator();
     }
 
     /**
-     * Removes the versions that no read at or above the timestamp {@code oldest} can see. While the overwritten
-     * versions exceed their size limit, this method also removes versions that were overwritten more recently.
+     * {@return the versions in a non-empty span, in {@link #ORDER}}
      *
-     * @param clock the range's clock; a version that is visible at this timestamp is never removed
+     * @param after if not null, the result starts after this version, whose key must be in the span
+     */
+    Iterable<Version> in(Span span, @Nullable Version after) {
+        return () -> versionsOf(keysIn(after == null ? span : span.from(after.getKey())), after);
+    }
+
+    Iterable<Version> all() {
+        return () -> versionsOf(chains.scan(ByteString.EMPTY, null, false), null);
+    }
+
+    private static Iterator<Version> versionsOf(Iterator<Chain> keys, @Nullable Version after) {
+        return new LazyIterator<>() {
+            private @Nullable Chain chain;
+            private @Nullable Version last;
+
+            @Override
+            @Nullable
+            Version compute() {
+                last = chain == null || last == null ? null : chain.before(last);
+                while (last == null && keys.hasNext()) {
+                    chain = keys.next();
+                    last = after != null && after.getKey().equals(chain.key) ? chain.before(after) : chain.newest;
+                }
+                return last;
+            }
+        };
+    }
+
+    /**
+     * Removes old versions, in the order in which they were overwritten.
+     *
+     * @param oldest returns the lowest timestamp that must remain readable. It is called after each removal, because
+     *     its result depends on {@link #hiddenBytes}
      * @param keepsDeletions true while keys are being transferred to another range. If deletions were removed at that
      *     time, the receiving range would keep keys that were deleted during the transfer
      */
-    void collect(long oldest, long clock, boolean keepsDeletions) {
-        if (!keepsDeletions) {
-            hiding.addAll(keptDeletions);
-            keptDeletions.clear();
-        }
+    void collect(LongSupplier oldest, boolean keepsDeletions) {
         // The limit counts removed versions, not queue entries, because the number of entries can differ between
         // members. Some entries remove nothing, and a member that has restored a snapshot has fewer such entries.
-        int count = all.size();
-        while (!hiding.isEmpty()
-                && hiding.element().getTimestamp() <= (hiddenBytes > HIDDEN_BYTES_MAX ? clock : oldest)
-                && count - all.size() < COLLECTED_MAX) {
-            Version version = hiding.remove();
-            for (Version older = ofSameKey(version, all.higher(version));
-                    older != null;
-                    older = ofSameKey(version, all.higher(version))) {
-                remove(older, version);
+        for (long before = count; before - count < COLLECTED_MAX; ) {
+            VersionId id = takeExpired(oldest.getAsLong(), keepsDeletions);
+            if (id == null) {
+                return;
             }
-            if (!version.hasValue() && keepsDeletions) {
-                keptDeletions.add(version);
-            } else if (!version.hasValue()) {
-                remove(version, version);
+            Version version = get(id);
+            if (version != null) {
+                Chain chain = chains.edit(id.key());
+                while (chain.hasVersionBelow(id.timestamp())) {
+                    removeOldest(chain);
+                    lackBelow(id.timestamp());
+                }
+                if (!version.hasValue() && keepsDeletions) {
+                    keptDeletions.add(id);
+                } else if (!version.hasValue()) {
+                    removeOldest(chain);
+                    lackBelow(id.timestamp());
+                }
             }
+        }
+    }
+
+    private @Nullable VersionId takeExpired(long upTo, boolean keepsDeletions) {
+        VersionId next = hiding.peek(upTo);
+        VersionId kept = keepsDeletions ? null : keptDeletions.peek(upTo);
+        if (kept != null && (next == null || kept.compareTo(next) < 0)) {
+            keptDeletions.removeFirst();
+            return kept;
+        } else if (next != null) {
+            hiding.removeFirst();
+        }
+        return next;
+    }
+
+    private void removeOldest(Chain chain) {
+        int size = bytes(chain.removeOldest());
+        count--;
+        bytes -= size;
+        if (chain.newest == null) {
+            chains.onEmptied(chain);
+        } else {
+            hiddenBytes -= size;
         }
     }
 
@@ -140,26 +226,41 @@ final class Versions {
         completeFrom = Math.max(completeFrom, timestamp);
     }
 
-    /** {@return whether any version will become collectable as time passes} */
+    /** {@return whether any version may become collectable as time passes} */
     boolean hasOld() {
-        return !hiding.isEmpty();
+        return !hiding.isEmpty() || !keptDeletions.isEmpty();
     }
 
-    /** Removes all versions in a non-empty span. */
-    void drop(Span span) {
-        NavigableSet<Version> dropped = in(span);
-        Version before = null;
-        for (Version version : dropped) {
-            bytes -= bytes(version);
-            hiddenBytes -= ofSameKey(version, before) == null ? 0 : bytes(version);
-            before = version;
+    /**
+     * Removes the versions in a non-empty span, from its start, until about {@code bytesMax} have been removed.
+     *
+     * @return the part of the span that may still have versions
+     */
+    Span drop(Span span, long bytesMax) {
+        List<ByteString> keys = new ArrayList<>();
+        long listed = 0;
+        for (Iterator<Chain> rest = keysIn(span); listed < bytesMax && rest.hasNext(); ) {
+            Chain chain = rest.next();
+            keys.add(chain.key);
+            listed += bytes(requireNonNull(chain.newest));
         }
-        dropped.clear();
-        hiding.removeIf(version -> span.contains(version.getKey()));
-        keptDeletions.removeIf(version -> span.contains(version.getKey()));
+        long before = bytes;
+        for (ByteString key : keys) {
+            for (Chain chain = chains.edit(key); chain.newest != null; ) {
+                removeOldest(chain);
+                if (before - bytes >= bytesMax) {
+                    return span.from(key);
+                }
+            }
+        }
+        return Span.NONE;
     }
 
-    /** {@return the approximate heap usage of all versions} */
+    long count() {
+        return count;
+    }
+
+    /** {@return the size of all versions} */
     long bytes() {
         return bytes;
     }
@@ -168,46 +269,33 @@ final class Versions {
         return version.getKey().size() + version.getValue().size() + OVERHEAD_BYTES;
     }
 
-    List<Version> copy() {
-        return new ArrayList<>(all);
+    /** {@return the size of the overwritten versions} */
+    long hiddenBytes() {
+        return hiddenBytes;
     }
 
     /**
      * {@return the versions starting at a random key} The starting key is chosen from the existing keys, one byte at a
      * time. Any key can therefore be chosen without iterating over the keys before it.
      */
-    Stream<Version> fromAnywhere(SplittableRandom random) {
-        NavigableSet<Version> among = all;
-        while (!among.isEmpty() && !among.first().getKey().equals(among.last().getKey())) {
-            ByteString low = among.first().getKey();
-            ByteString high = among.last().getKey();
+    Iterator<Version> fromAnywhere(SplittableRandom random) {
+        if (count == 0) {
+            return Collections.emptyIterator();
+        }
+        ByteString low = chains.scan(ByteString.EMPTY, null, false).next().key;
+        ByteString high = chains.scan(low, null, true).next().key;
+        while (!low.equals(high)) {
             int same = Span.commonPrefix(low, high);
             int lowest = same == low.size() ? 0 : Byte.toUnsignedInt(low.byteAt(same)) + 1;
             byte[] cut = high.substring(0, same + 1).toByteArray();
             cut[same] = (byte) random.nextInt(lowest, Byte.toUnsignedInt(cut[same]) + 1);
-            Version border = place(ByteString.copyFrom(cut), Long.MAX_VALUE);
-            among = random.nextBoolean() ? among.headSet(border, false) : among.tailSet(border, true);
+            ByteString border = ByteString.copyFrom(cut);
+            if (random.nextBoolean()) {
+                high = chains.scan(low, border, true).next().key;
+            } else {
+                low = chains.scan(border, null, false).next().key;
+            }
         }
-        return among.isEmpty() ? Stream.empty() : all.tailSet(among.first()).stream();
-    }
-
-    private void remove(Version version, Version hider) {
-        if (all.remove(version)) {
-            bytes -= bytes(version);
-            hiddenBytes -= ofSameKey(version, all.lower(version)) == null ? 0 : bytes(version);
-            lackBelow(hider.getTimestamp());
-        }
-    }
-
-    private static Version place(ByteString key, long timestamp) {
-        return Version.newBuilder().setKey(key).setTimestamp(timestamp).build();
-    }
-
-    private static @Nullable Version ofSameKey(Version one, @Nullable Version other) {
-        return other != null && other.getKey().equals(one.getKey()) ? other : null;
-    }
-
-    private static @Nullable Version within(Span span, @Nullable Version version) {
-        return version != null && Span.compare(version.getKey(), span.end()) < 0 ? version : null;
+        return versionsOf(chains.scan(low, null, false), null);
     }
 }

@@ -34,6 +34,7 @@ public final class Maintenance {
     private final Policy policy;
     private final RetriedTask bootstrapTask = new RetriedTask("creating the range directory");
     private final RetriedTask transferring = new RetriedTask("a split or merge");
+    private final RetriedTask clockReport = new RetriedTask("reporting the ranges' clocks to the directory");
     private Map<Integer, RangeMaintainer> keepers = Map.of();
 
     private volatile boolean isBootstrapped;
@@ -100,6 +101,7 @@ public final class Maintenance {
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
+            clockReport.run(() -> caller.reportClock(answer.getClock()));
             long last = lastTransfer;
             Optional<Transfer> next = answer.getTransfersList().stream()
                     .filter(transfer -> led.contains(transfer.getFrom()))

@@ -37,6 +37,7 @@ final class RangeMaintainer {
     private final TransactionResolver transactionResolver;
     private final Hosting hosting;
     private final int range;
+    private final ClaimExpiry claimExpiry;
     private final SplitMergePolicy splitMergePolicy;
 
     // The cleanup of abandoned transactions is a separate task, because it waits for other ranges and must not delay
@@ -55,6 +56,7 @@ final class RangeMaintainer {
         this.transactionResolver = new TransactionResolver(caller);
         this.hosting = hosting;
         this.range = range;
+        this.claimExpiry = new ClaimExpiry(caller, range);
         this.splitMergePolicy = new SplitMergePolicy(caller, policy, range);
         this.checkTask = new RetriedTask("maintenance of range " + range);
         this.cleanupTask = new RetriedTask("cleanup of abandoned transactions in range " + range);
@@ -90,9 +92,12 @@ final class RangeMaintainer {
         if (Span.of(summary.getKeys()).isEmpty()) {
             return removeIfDone();
         }
-        return age(summary, answer.getClock())
+        return claimExpiry
+                .check(summary.getClaimsList())
+                .thenCompose(released -> age(summary, answer.getClock()))
                 .thenCompose(aged -> splitMergePolicy.evaluate(summary))
-                .thenRun(() -> isSettled = openBefore.isEmpty() && !summary.getHasOldVersions());
+                .thenRun(() -> isSettled =
+                        openBefore.isEmpty() && !summary.getHasOldVersions() && summary.getClaimsCount() == 0);
     }
 
     /**

@@ -1,13 +1,17 @@
 package dev.multipaxos.ranges.upkeep;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.MiddleSearch;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
@@ -91,7 +95,7 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Void> split(Measure measure, String why) {
-        return describe(range, measure).thenCompose(summary -> {
+        return findMiddle(measure, MiddleSearch.getDefaultInstance()).thenCompose(summary -> {
             if (summary.hasMiddle()) {
                 Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
                 return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
@@ -101,9 +105,22 @@ final class SplitMergePolicy {
         });
     }
 
+    /** Searches in several queries, so that other requests can run between them. */
+    private CompletableFuture<Summary> findMiddle(Measure measure, MiddleSearch search) {
+        return caller.read(
+                        range,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setDescribe(measure).setSearch(search))
+                .thenApply(Answer::getSummary)
+                .thenCompose(summary ->
+                        summary.hasSearch() ? findMiddle(measure, summary.getSearch()) : completedFuture(summary));
+    }
+
     private CompletableFuture<Void> compare(Summary summary, Count now) {
         comparedNanos = now.nanos();
-        if (summary.getBytes() >= policy.mergeBytes()) {
+        // A merge could end a backup, because the neighbour may no longer have the history that the backup reads.
+        if (summary.getBytes() >= policy.mergeBytes()
+                || summary.getClaimsList().stream().anyMatch(Claim::hasPin)) {
             own = null;
             return Futures.done();
         }
@@ -118,7 +135,7 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Void> compare(Summary summary, Count now, int neighbour) {
-        return describe(neighbour, Measure.NOTHING).thenCompose(other -> {
+        return describe(neighbour).thenCompose(other -> {
             Count theirs = new Count(neighbour, other.getCalls(), now.nanos());
             boolean isQuiet = now.rateSince(own) + theirs.rateSince(below) <= policy.mergeCallsPerSecond();
             own = now;
@@ -133,8 +150,8 @@ final class SplitMergePolicy {
         });
     }
 
-    private CompletableFuture<Summary> describe(int which, Measure measure) {
-        return caller.describe(which, Groups.Reach.LEADER, measure).thenApply(Answer::getSummary);
+    private CompletableFuture<Summary> describe(int which) {
+        return caller.describe(which, Groups.Reach.LEADER, Measure.NOTHING).thenApply(Answer::getSummary);
     }
 
     private Border border(ByteString key) {

@@ -95,8 +95,7 @@ final class TransferDriver {
         return (transfer.getSwitched() ? Futures.done() : moveKeys())
                 .thenCompose(opened ->
                         step(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(id)))
-                .thenCompose(switched ->
-                        step(transfer.getFrom(), Request.newBuilder().setDrop(id)))
+                .thenCompose(switched -> drop())
                 .thenCompose(dropped ->
                         step(GroupNames.DIRECTORY, Request.newBuilder().setEnd(id)))
                 .thenRun(() -> LOG.info(
@@ -104,6 +103,12 @@ final class TransferDriver {
                         Span.of(transfer.getKeys()),
                         transfer.getFrom(),
                         transfer.getTo()));
+    }
+
+    /** Deletes the keys from the source range. Each command deletes some of them. */
+    private CompletableFuture<Void> drop() {
+        return step(transfer.getFrom(), Request.newBuilder().setDrop(transfer.getId()))
+                .thenCompose(answer -> answer.getStatus() == Status.UNDECIDED ? drop() : Futures.done());
     }
 
     /** Completes when the receiving range has the keys. Until then, neither range responds with the status DONE. */
@@ -143,7 +148,8 @@ final class TransferDriver {
         Answer first = firstPiece == null ? piece : firstPiece;
         firstPiece = first;
         bytes += piece.getSerializedSize();
-        Arrival.Builder arrival = arrival().addAllVersions(piece.getVersionsList());
+        Arrival.Builder arrival =
+                arrival().addAllVersions(piece.getVersionsList()).addAllPins(piece.getPinsList());
         if (piece.hasRest()) {
             long pauseNanos = piece.getDrained() ? 0 : piece.getSerializedSize() * NANOS_PER_BYTE;
             return receive(

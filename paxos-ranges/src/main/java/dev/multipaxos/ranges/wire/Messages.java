@@ -27,8 +27,14 @@ public final class Messages {
     public static final Codec<Answer> ANSWERS =
             codec(Answer.parser(), "answer", answer -> answer.getStatus() != Status.UNRECOGNIZED);
 
-    /** The format version of the snapshots that this code writes. */
+    /** The format of the directory, and of a range until a command upgrades it. */
     public static final int FORMAT = 1;
+
+    /** The format that adds updates, claims and batches. It is used only when all hosts can read it. */
+    public static final int FORMAT_2 = 2;
+
+    /** The library's feature level from which hosts read {@link #FORMAT_2}. */
+    public static final int FORMAT_2_LEVEL = 11;
 
     private Messages() {}
 
@@ -68,11 +74,11 @@ public final class Messages {
      * {@return a snapshot that consists of the given messages} The caller must not modify the lists of messages
      * afterwards.
      */
-    public static Snapshot snapshot(MessageLite head, List<List<? extends MessageLite>> lists) {
+    public static Snapshot snapshot(MessageLite head, List<Iterable<? extends MessageLite>> lists) {
         return out -> {
             CodedOutputStream coded = CodedOutputStream.newInstance(out);
             coded.writeMessageNoTag(head);
-            for (List<? extends MessageLite> list : lists) {
+            for (Iterable<? extends MessageLite> list : lists) {
                 for (MessageLite message : list) {
                     coded.writeMessageNoTag(message);
                 }
@@ -87,11 +93,11 @@ public final class Messages {
         return parser.parseFrom(in.readByteArray());
     }
 
-    public static void checkFormat(int format) throws IOException {
-        if (format != FORMAT) {
+    public static void checkFormat(int format, int highest) throws IOException {
+        if (format < FORMAT || format > highest) {
             throw new IOException(
-                    "the snapshot has format " + format + ", but this version of paxos-ranges reads format " + FORMAT
-                            + ": start the version that wrote it, or a later one");
+                    "the snapshot has format " + format + ", but this version of paxos-ranges reads formats up to "
+                            + highest + ": start the version that wrote it, or a later one");
         }
     }
 }

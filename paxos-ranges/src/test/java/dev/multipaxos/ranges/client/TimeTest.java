@@ -87,9 +87,11 @@ class TimeTest {
 
     @Test
     void a_client_learns_why_the_clock_of_the_host_failed() {
-        DirectoryMachine directory = new DirectoryMachine(() -> {
-            throw new RangesException.WrongClock("chronyd is away");
-        });
+        DirectoryMachine directory = new DirectoryMachine(
+                () -> {
+                    throw new RangesException.WrongClock("chronyd is away");
+                },
+                () -> true);
         Groups hosts = new ScriptedGroups(question -> completedFuture(directory.query(question).toBuilder()));
         assertThatThrownBy(new Caller(hosts, null, Duration.ofSeconds(1)).stamp()::join)
                 .hasCauseInstanceOf(RangesException.WrongClock.class)

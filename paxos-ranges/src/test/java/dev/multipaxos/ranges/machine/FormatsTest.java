@@ -100,7 +100,7 @@ class FormatsTest {
         List<String> lines = new ArrayList<>();
         run(new LocalRange(1).machine, RANGE_COMMANDS, lines);
         run(new LocalRange(2).machine, RANGE_COMMANDS.subList(10, 12), lines);
-        run(new DirectoryMachine(Interval::getDefaultInstance), DIRECTORY_COMMANDS, lines);
+        run(new DirectoryMachine(Interval::getDefaultInstance, () -> true), DIRECTORY_COMMANDS, lines);
         try (InputStream golden = requireNonNull(FormatsTest.class.getResourceAsStream("/format-1.txt"))) {
             assertThat(String.join("\n", lines))
                     .isEqualToNormalizingNewlines(new String(golden.readAllBytes(), StandardCharsets.UTF_8).strip());
@@ -123,8 +123,8 @@ class FormatsTest {
 
     @Test
     void a_snapshot_of_a_later_format_is_refused_with_its_format_number() {
-        assertThatThrownBy(() -> new LocalRange(1).machine.restore(new ByteArrayInputStream(new byte[] {2, 8, 2})))
+        assertThatThrownBy(() -> new LocalRange(1).machine.restore(new ByteArrayInputStream(new byte[] {2, 8, 3})))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has format 2");
+                .hasMessageContaining("has format 3");
     }
 }

@@ -48,7 +48,7 @@ class RandomRequestsTest {
     @Test
     void the_directory_never_throws_and_its_snapshot_preserves_its_complete_state() throws IOException {
         for (long seed = 1; seed <= 40; seed++) {
-            compare(seed, () -> new DirectoryMachine(Interval::getDefaultInstance));
+            compare(seed, () -> new DirectoryMachine(Interval::getDefaultInstance, () -> true));
         }
     }
 
@@ -60,6 +60,7 @@ class RandomRequestsTest {
         List<FieldDescriptor> kinds = Request.getDescriptor().getOneofs().get(0).getFields();
         for (int step = 0; step < 400; step++) {
             Request.Builder builder = Request.newBuilder().setSeen(random.nextInt(8) == 0 ? number(random) : 0);
+            builder.setFormat(step == 10 * seed ? Messages.FORMAT_2 : 0);
             fill(builder, kinds.get(random.nextInt(kinds.size())), random);
             Request request = Messages.REQUESTS.decode(Messages.REQUESTS.encode(builder.build()));
             log.micros += random.nextLong(5 * LocalRange.SECOND);
@@ -83,11 +84,14 @@ class RandomRequestsTest {
         Object value = switch (field.getJavaType()) {
             case LONG -> number(random);
             case INT -> (int) number(random);
+            case STRING -> "text";
             case BOOLEAN -> random.nextBoolean();
             case ENUM -> field.getEnumType().getValues().get(random.nextInt(3));
             case MESSAGE -> {
                 Message.Builder inner = message.newBuilderForField(field);
-                for (FieldDescriptor part : field.getMessageType().getFields()) {
+                List<FieldDescriptor> parts = field.getMessageType().getFields();
+                for (FieldDescriptor part :
+                        inner instanceof Request.Builder ? List.of(parts.get(random.nextInt(parts.size()))) : parts) {
                     for (int count = random.nextInt(3); count > 0; count--) {
                         fill(inner, part, random);
                     }

@@ -32,6 +32,8 @@ final class ModelGroup {
     private StateMachine<Request, Answer> leader;
     private StateMachine<Request, Answer> follower;
     private int followed;
+    private long logMicros;
+    private long stampedNanos;
 
     ModelGroup(
             Supplier<StateMachine<Request, Answer>> factory,
@@ -50,11 +52,15 @@ final class ModelGroup {
         return log.size();
     }
 
-    Answer apply(long nanos, Request command) {
+    /** Applies a command. As in a real group, log time follows a clock that is ahead, and slows down if it is behind. */
+    Answer apply(long nanos, long jumpMicros, Request command) {
+        logMicros = Math.max(
+                World.EPOCH + skewMicros + jumpMicros + nanos / 1_000, logMicros + (nanos - stampedNanos) * 9 / 10_000);
+        stampedNanos = nanos;
         if (random.nextInt(40) == 0) {
             leader = restored(leader);
         }
-        At at = new At(log.size() + 1, Instant.ofEpochMilli((World.EPOCH + skewMicros + nanos / 1_000) / 1_000));
+        At at = new At(log.size() + 1, Instant.ofEpochMilli(logMicros / 1_000));
         Answer answer = leader.apply(at, command);
         log.add(new Entry(at.slot(), at.logTime(), command, answer));
         rangeHistoryChecker.executed(command, answer);

@@ -5,8 +5,10 @@ import dev.multipaxos.testkit.history.Step;
 import dev.multipaxos.testkit.history.Transaction;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,9 @@ final class Operation {
     /** The end time of an operation that has not ended. With this value, the operation precedes no other operation. */
     private static final long NEVER = Long.MAX_VALUE;
 
+    /** Requires that one counter is not negative, and then adds an amount to a counter. */
+    record CheckedAdd(int checked, int changed, long amount) {}
+
     final Kind kind;
     final int client;
     final long begin;
@@ -36,6 +41,8 @@ final class Operation {
     final long highestReportedBefore;
 
     final List<Step<Integer, Integer>> steps = new ArrayList<>();
+    final List<CheckedAdd> additions = new ArrayList<>();
+    final Map<Integer, Long> countersRead = new TreeMap<>();
     final Set<Integer> written = new TreeSet<>();
 
     Transaction.Status status = Transaction.Status.UNKNOWN;

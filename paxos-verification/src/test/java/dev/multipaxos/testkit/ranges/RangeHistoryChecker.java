@@ -8,6 +8,7 @@ import dev.multipaxos.testkit.history.Transaction;
 import dev.multipaxos.testkit.history.TransactionChecker;
 import dev.multipaxos.testkit.history.TransactionChecker.Order;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,9 @@ public final class RangeHistoryChecker {
      * recorded again, it is therefore the same command, and it must return the same result.
      */
     public void executed(Request command, Answer answer) {
+        for (int i = 0; i < answer.getBatchCount(); i++) {
+            executed(command.getBatch().getRequests(i), answer.getBatch(i));
+        }
         if (command.hasCommit() || command.hasPrepare() || command.hasDecide()) {
             Answer first = executed.putIfAbsent(command, answer);
             if (first != null && !first.equals(answer)) {
@@ -106,7 +110,30 @@ public final class RangeHistoryChecker {
                             history(one -> one.writes() || one.kind == Operation.Kind.VIEW), Order.REAL_TIME));
         }
         operations.stream().filter(Operation::isCommitted).forEach(one -> checkAge(one, ageNanos));
+        checkCounters();
         throwIfViolated();
+    }
+
+    /** Replays the commits in timestamp order. Every check must hold, and every view must see the replayed values. */
+    private void checkCounters() {
+        long[] counters = new long[Values.KEYS];
+        for (Operation one : operations.stream()
+                .filter(Operation::isCommitted)
+                .sorted(Comparator.<Operation>comparingLong(any -> any.timestamp)
+                        .thenComparing(any -> !any.writes()))
+                .toList()) {
+            for (Operation.CheckedAdd add : one.additions) {
+                if (counters[add.checked()] < 0) {
+                    fail("counters: " + add + " committed although its check fails: " + one, null);
+                }
+                counters[add.changed()] += add.amount();
+            }
+            one.countersRead.forEach((key, value) -> {
+                if (one.kind != Operation.Kind.TRANSACTION && counters[key] != value) {
+                    fail("counters: counter " + key + " is " + counters[key] + ", not " + value + ": " + one, null);
+                }
+            });
+        }
     }
 
     void throwIfViolated() {

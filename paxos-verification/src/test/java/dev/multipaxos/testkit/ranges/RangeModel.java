@@ -3,12 +3,15 @@ package dev.multipaxos.testkit.ranges;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.client.BatchingGroups;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.RangeMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Request.KindCase;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
@@ -34,7 +37,7 @@ import java.util.function.Supplier;
 /**
  * Simulates one history without consensus, using the production code of the range state machines, the clients and the
  * maintenance. Messages are delayed, reordered or lost. Clients and hosts can be killed after sending any message, and
- * clocks are skewed.
+ * clocks are skewed and jump. Some histories start in format 1, batch requests, or keep replicas in a store.
  */
 final class RangeModel implements World {
 
@@ -46,6 +49,9 @@ final class RangeModel implements World {
 
     /** The choices for the maximum skew of clocks that have no error bound. */
     private static final long[] SKEWS_MICROS = {1, 50_000, 3_000_000, 3_600_000_000L};
+
+    private static final long[] JUMPS_MICROS = {-86_400_000_000L, -300_000_000, 20_000_000, 300_000_000, 86_400_000_000L
+    };
 
     private static final Policy BY_HAND =
             new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
@@ -83,6 +89,14 @@ final class RangeModel implements World {
     private final long tickNanos;
     private final Duration deadline;
     private final RangeHistoryChecker rangeHistoryChecker;
+    private final boolean hasStores;
+    private final Groups network;
+
+    /** The size of the clock jump in this history, or 0. It affects two of three clocks while {@code isJumped} is true. */
+    private final long jumpMicros;
+
+    private boolean isJumped;
+    private boolean hasFormat2;
     private long nowNanos;
     private long order;
     private int inFlight; // commands that may still be executed
@@ -98,8 +112,13 @@ final class RangeModel implements World {
         boundMicros = random.nextInt(3) == 0 ? Math.min((delayNanos / 1_000) << random.nextInt(1, 8), 400_000) : 0;
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
         tickNanos = Math.max(8 * delayNanos, Maintenance.TICK.toNanos());
-        deadline = Duration.ofNanos(Math.max(20 * delayNanos, 4_000_000_000L));
-        rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0);
+        jumpMicros = random.nextInt(4) == 0 ? JUMPS_MICROS[random.nextInt(JUMPS_MICROS.length)] : 0;
+        // When real time is about to reach a wrong timestamp, a commit may wait for up to 6 s.
+        deadline = Duration.ofNanos(Math.max(20 * delayNanos, jumpMicros == 0 ? 4_000_000_000L : 10_000_000_000L));
+        rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0 && jumpMicros == 0);
+        hasStores = random.nextInt(4) == 0;
+        hasFormat2 = random.nextInt(3) > 0;
+        network = random.nextInt(3) == 0 ? new BatchingGroups(new Network(), 1) : new Network();
     }
 
     /**
@@ -125,6 +144,11 @@ final class RangeModel implements World {
         lateness = random.nextBoolean() ? 0 : random.nextDouble(0.08);
         loss = random.nextBoolean() ? 0 : random.nextDouble(0.05);
         slow = SLOW.get(random.nextInt(SLOW.size()));
+        later(random.nextLong(60 * delayNanos), () -> hasFormat2 = true);
+        later(random.nextLong(20 * delayNanos), () -> {
+            isJumped = true;
+            later(random.nextLong(30 * delayNanos), () -> isJumped = false);
+        });
         boolean rearranges = random.nextInt(3) == 0;
         for (int changes = rearranges ? random.nextInt(1, 4) : 0; changes > 0; changes--) {
             inFlight++;
@@ -143,6 +167,7 @@ final class RangeModel implements World {
         }
         await("all clients have finished", deadline.multipliedBy(400), rangeScenario::haveClientsEnded);
         isCalm = true;
+        hasFormat2 = true;
         await(
                 "no command is in flight",
                 deadline.multipliedBy(400),
@@ -173,7 +198,7 @@ final class RangeModel implements World {
     }
 
     private Answer apply(int group, Request.Builder command) {
-        return requireNonNull(groups.get(group)).apply(nowNanos, command.build());
+        return requireNonNull(groups.get(group)).apply(nowNanos, 0, command.build());
     }
 
     private void create(int group) {
@@ -182,11 +207,17 @@ final class RangeModel implements World {
                 group,
                 absent -> new ModelGroup(
                         () -> group == GroupNames.DIRECTORY
-                                ? new DirectoryMachine(clock(boundMicros, skew))
-                                : new RangeMachine(GroupNames.of(group), Optional::empty),
+                                ? new DirectoryMachine(clock(boundMicros, skew), () -> hasFormat2)
+                                : newReplica(GroupNames.of(group)),
                         rangeHistoryChecker,
                         random,
                         skew));
+    }
+
+    private StateMachine<Request, Answer> newReplica(String name) {
+        return hasStores && random.nextBoolean()
+                ? new CrashingReplica(name, random)
+                : new RangeMachine(name, Optional::empty);
     }
 
     // ---- hosts
@@ -242,14 +273,44 @@ final class RangeModel implements World {
 
     @Override
     public CompletableFuture<Answer> propose(int group, Request command) {
-        return exchange(true, command.getKindCase() == slow, () -> group(group).apply(nowNanos, command));
+        return network.propose(group, command);
     }
 
     @Override
     public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
-        boolean mayLag =
-                !isCalm && (reach == Groups.Reach.NEAREST || (reach == Groups.Reach.LEADER && random.nextInt(8) == 0));
-        return exchange(false, query.getKindCase() == slow, () -> group(group).query(query, mayLag));
+        return network.read(group, reach, query);
+    }
+
+    private final class Network implements Groups {
+
+        @Override
+        public CompletableFuture<Answer> propose(int group, Request command) {
+            return exchange(
+                    true, command.getKindCase() == slow, () -> group(group).apply(nowNanos, jump(group), command));
+        }
+
+        @Override
+        public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+            boolean mayLag = !isCalm
+                    && (reach == Groups.Reach.NEAREST || (reach == Groups.Reach.LEADER && random.nextInt(8) == 0));
+            return exchange(
+                    false, query.getKindCase() == slow, () -> group(group).query(query, mayLag));
+        }
+
+        @Override
+        public CompletableFuture<Void> sleep(long nanos) {
+            return new KillableProcess(RangeModel.this).sleep(nanos);
+        }
+
+        @Override
+        public long nanoTime() {
+            return nowNanos;
+        }
+
+        @Override
+        public long random() {
+            return random.nextLong();
+        }
     }
 
     private ModelGroup group(int group) {
@@ -303,6 +364,28 @@ final class RangeModel implements World {
     }
 
     // ---- time
+
+    private long jump(int clock) {
+        return isJumped && !isCalm && clock % 3 != 1 ? jumpMicros : 0;
+    }
+
+    @Override
+    public Supplier<Interval> clock(long bound, long skew) {
+        Supplier<Interval> steady = World.super.clock(bound, skew);
+        int number = random.nextInt(3);
+        return () -> {
+            Interval now = steady.get();
+            return now.toBuilder()
+                    .setEarliest(now.getEarliest() + jump(number))
+                    .setLatest(now.getLatest() + jump(number))
+                    .build();
+        };
+    }
+
+    @Override
+    public long maintenanceNanos() {
+        return tickNanos;
+    }
 
     @Override
     public void await(String what, Duration within, BooleanSupplier isTrue) {

@@ -45,6 +45,8 @@ public final class RangeScenario {
      */
     final int paddingBytes;
 
+    final boolean hasCounters;
+
     private final List<RangeTestClient> customers = new ArrayList<>();
     private final List<CompletableFuture<Void>> runs = new ArrayList<>();
     private final List<CompletableFuture<Answer>> boundaryChanges = new ArrayList<>(); // split and merge requests
@@ -64,6 +66,7 @@ public final class RangeScenario {
         this.deadline = deadline;
         this.age = Duration.ofNanos(paceNanos << world.random().nextInt(4));
         this.paddingBytes = world.random().nextInt(200) == 0 ? 140_000 : 0;
+        this.hasCounters = world.random().nextInt(3) == 0;
     }
 
     int nextElement() {
@@ -136,6 +139,12 @@ public final class RangeScenario {
         if (!await(new RangeTestClient(this, customers.size() + 1).readAll())) {
             rangeHistoryChecker.fail("the final transaction did not commit, although it had no competitor", null);
         }
+        CompletableFuture<Void> reported = caller.groups().sleep(4 * world.maintenanceNanos());
+        world.await("the hosts have reported the clocks", within, reported::isDone);
+        await(new RangeTestClient(this, customers.size() + 2).useAllRanges().exceptionally(failure -> {
+            rangeHistoryChecker.fail("liveness: a new client fails after the faults: " + failure, failure);
+            return null;
+        }));
         rangeHistoryChecker.check(age.toNanos());
     }
 
@@ -157,9 +166,9 @@ public final class RangeScenario {
             if (summary == null
                     || !summary.getKeys().equals(range.route().getKeys())
                     || summary.getTransferring()
-                    || summary.getHoldersCount() + summary.getDecisionsCount() > 0) {
+                    || summary.getHoldersCount() + summary.getDecisionsCount() + summary.getClaimsCount() > 0) {
                 return "range " + range.route().getRange()
-                        + " has the wrong keys, a transfer or an unresolved transaction";
+                        + " has the wrong keys, a transfer, a claim or an unresolved transaction";
             }
         }
         return routed.equals(world.ranges())

@@ -2,7 +2,9 @@ package dev.multipaxos.testkit.ranges;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.client.Attempt;
 import dev.multipaxos.ranges.client.Cache;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.ClientTransaction;
@@ -10,6 +12,8 @@ import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.SnapshotRead;
 import dev.multipaxos.ranges.client.Source;
+import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.testkit.history.Step;
 import dev.multipaxos.testkit.history.Transaction;
@@ -20,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated process that runs random operations, one at a time, with the production client. */
@@ -64,9 +69,9 @@ final class RangeTestClient {
         if (cache != null && random.nextBoolean()) {
             return cachedGet(cache, random.nextInt(2));
         } else if (draw < 5) {
-            return transact(client.transaction(), random.nextLong(), true);
+            return transact(true);
         } else if (draw < 6) {
-            return transact(client.transaction(), random.nextLong(), false);
+            return transact(false);
         } else if (draw < 7) {
             return get(random.nextInt(Values.KEYS));
         }
@@ -77,7 +82,9 @@ final class RangeTestClient {
 
     private @Nullable Void onFailure(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        if (!(cause instanceof PaxosException || cause instanceof RangesException)) {
+        if (!(cause instanceof PaxosException
+                || cause instanceof RangesException
+                || cause instanceof CheckFailedException)) {
             rangeHistoryChecker.fail("a client fails: " + cause, cause);
         }
         boolean isUnknown = cause instanceof PaxosException known && known.mayHaveBeenApplied();
@@ -102,6 +109,43 @@ final class RangeTestClient {
 
     // ---- transactions
 
+    private CompletableFuture<Void> transact(boolean writes) {
+        ClientTransaction transaction = client.transaction();
+        return transact(transaction, random.nextLong(), writes).whenComplete((done, failure) -> transaction.end());
+    }
+
+    private static void addToCounters(Operation operation, Attempt attempt, SplittableRandom steps) {
+        for (int left = steps.nextInt(3); left > 0; left--) {
+            Operation.CheckedAdd add =
+                    new Operation.CheckedAdd(2 * steps.nextInt(3), 2 * steps.nextInt(3), steps.nextInt(-99, 99));
+            attempt.update(
+                    Values.counter(add.checked()),
+                    CounterStep.newBuilder().setAtLeast(0).build(),
+                    null);
+            attempt.update(
+                    Values.counter(add.changed()),
+                    CounterStep.newBuilder().setAdd(add.amount()).build(),
+                    null);
+            operation.additions.add(add);
+        }
+    }
+
+    /** Runs a view of all keys, a transaction that writes in all ranges, and a get. The future fails if one of them does. */
+    CompletableFuture<Void> useAllRanges() {
+        return view(Operation.Kind.VIEW, client.view(), 0, Values.KEYS)
+                .thenCompose(viewed -> writeAll(client.transaction()))
+                .thenCompose(written -> get(1));
+    }
+
+    private CompletableFuture<Void> writeAll(ClientTransaction transaction) {
+        Operation operation = begin(Operation.Kind.TRANSACTION);
+        return Futures.all(Stream.of(1, 3, 5)
+                        .map(key -> write(operation, transaction, key, false))
+                        .toList())
+                .thenCompose(written -> commit(operation, transaction))
+                .thenCompose(isCommitted -> isCommitted ? Futures.done() : writeAll(transaction));
+    }
+
     /** Runs a transaction. Each attempt derives the same steps from the seed {@code plan}, but writes new values. */
     private CompletableFuture<Void> transact(ClientTransaction clientTransaction, long plan, boolean writes) {
         Operation operation = begin(Operation.Kind.TRANSACTION);
@@ -111,15 +155,19 @@ final class RangeTestClient {
             int key = steps.nextInt(Values.KEYS);
             int draw = steps.nextInt(writes ? 7 : 4);
             done = done.thenCompose(before -> switch (draw) {
-                case 0 -> scan(operation, clientTransaction, key, Math.min(Values.KEYS, key + 3));
+                case 0 -> scan(operation, clientTransaction.attempt(), key, Math.min(Values.KEYS, key + 3));
                 case 1, 2, 3 ->
                     clientTransaction
+                            .attempt()
                             .get(Values.key(key), cache)
                             .thenAccept(value -> operation.steps.add(Values.read(key, value)));
                 default -> write(operation, clientTransaction, key, draw == 4);
             });
         }
         int last = steps.nextInt(Values.KEYS);
+        if (writes && rangeScenario.hasCounters) {
+            addToCounters(operation, clientTransaction.attempt(), steps);
+        }
         return done.thenCompose(before -> writes ? write(operation, clientTransaction, last, false) : Futures.done())
                 .thenCompose(before -> commit(operation, clientTransaction))
                 .thenCompose(isCommitted -> isCommitted ? Futures.done() : transact(clientTransaction, plan, writes));
@@ -137,14 +185,17 @@ final class RangeTestClient {
             Operation operation, ClientTransaction clientTransaction, int key, boolean deletes) {
         int element = rangeScenario.nextElement();
         if (!Values.isList(key)) {
-            clientTransaction.put(
-                    Values.key(key), deletes ? null : Values.of(element, rangeScenario.paddingBytes), cache);
+            clientTransaction
+                    .attempt()
+                    .put(Values.key(key), deletes ? null : Values.of(element, rangeScenario.paddingBytes), cache);
             operation.steps.add(Step.write(key, deletes ? null : element));
             operation.written.add(key);
             return Futures.done();
         }
-        return clientTransaction.get(Values.key(key), cache).thenAccept(list -> {
-            clientTransaction.put(Values.key(key), list.orElse(ByteString.EMPTY).concat(Values.of(element, 0)), cache);
+        return clientTransaction.attempt().get(Values.key(key), cache).thenAccept(list -> {
+            clientTransaction
+                    .attempt()
+                    .put(Values.key(key), list.orElse(ByteString.EMPTY).concat(Values.of(element, 0)), cache);
             operation.steps.add(Values.read(key, list));
             operation.steps.add(Step.append(key, element));
             operation.written.add(key);
@@ -155,7 +206,7 @@ final class RangeTestClient {
     CompletableFuture<Boolean> readAll() {
         Operation operation = begin(Operation.Kind.TRANSACTION);
         ClientTransaction clientTransaction = client.transaction();
-        return scan(operation, clientTransaction, 0, Values.KEYS)
+        return scan(operation, clientTransaction.attempt(), 0, Values.KEYS)
                 .thenCompose(read -> commit(operation, clientTransaction));
     }
 
@@ -180,9 +231,13 @@ final class RangeTestClient {
     }
 
     private CompletableFuture<Void> view(Operation.Kind kind, SnapshotRead snapshotRead) {
-        Operation operation = begin(kind);
         int from = random.nextInt(Values.KEYS);
-        return scan(operation, snapshotRead, from, random.nextBoolean() ? from + 1 : Values.KEYS)
+        return view(kind, snapshotRead, from, random.nextBoolean() ? from + 1 : Values.KEYS);
+    }
+
+    private CompletableFuture<Void> view(Operation.Kind kind, SnapshotRead snapshotRead, int from, int to) {
+        Operation operation = begin(kind);
+        return scan(operation, snapshotRead, from, to)
                 .thenCompose(upper -> scan(operation, snapshotRead, random.nextInt(from + 1), from))
                 .thenCompose(lower -> snapshotRead.end())
                 .thenRun(() -> {
@@ -195,6 +250,7 @@ final class RangeTestClient {
     /** Records a scan as a read of every key in its span, including absent keys, so that phantom keys are detected. */
     private CompletableFuture<Void> scan(Operation operation, Source source, int from, int to) {
         Map<Integer, ByteString> found = new HashMap<>();
+        IntStream.range(from, to).forEach(key -> operation.countersRead.put(key, 0L));
         return scan(operation, source, new Span(Values.key(from), Values.key(to)), found)
                 .thenRun(() -> IntStream.range(from, to)
                         .forEach(key -> operation.steps.add(Values.read(key, Optional.ofNullable(found.get(key))))));
@@ -205,7 +261,16 @@ final class RangeTestClient {
         return rest.isEmpty()
                 ? Futures.done()
                 : source.read(rest, random.nextInt(1, Values.KEYS)).thenCompose(page -> {
-                    page.versions().forEach(version -> found.put(Values.number(version.getKey()), version.getValue()));
+                    for (Version version : page.versions()) {
+                        int key = Values.number(version.getKey());
+                        if (Values.isCounter(version.getKey())) {
+                            operation.countersRead.put(
+                                    key,
+                                    version.getValue().asReadOnlyByteBuffer().getLong());
+                        } else {
+                            found.put(key, version.getValue());
+                        }
+                    }
                     operation.newest = Math.max(operation.newest, page.newest());
                     return scan(operation, source, rest.from(page.keys().end()), found);
                 });

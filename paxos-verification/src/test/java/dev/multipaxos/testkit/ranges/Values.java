@@ -29,6 +29,15 @@ final class Values {
         return NAMES.get(number);
     }
 
+    /** {@return the key of a counter, which directly follows the key with the same number} */
+    static ByteString counter(int number) {
+        return key(number).concat(ByteString.copyFromUtf8("c"));
+    }
+
+    static boolean isCounter(ByteString key) {
+        return key.size() > 3;
+    }
+
     static int number(ByteString key) {
         return key.byteAt(2) - '0';
     }

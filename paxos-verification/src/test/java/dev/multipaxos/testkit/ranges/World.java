@@ -4,6 +4,7 @@ import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.upkeep.Maintenance;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -32,6 +33,11 @@ public interface World {
 
     /** Advances time until a condition is true. Fails if the timeout expires first. */
     void await(String what, Duration within, BooleanSupplier isTrue);
+
+    /** {@return the interval between two maintenance runs of a host} */
+    default long maintenanceNanos() {
+        return Maintenance.TICK.toNanos();
+    }
 
     /** {@return the numbers of the ranges that have groups} */
     Set<Integer> ranges();

@@ -1,16 +1,16 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
-import dev.multipaxos.ranges.machine.RangeMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.upkeep.Hosting;
@@ -25,14 +25,13 @@ import dev.multipaxos.testkit.ranges.RangeHistoryChecker;
 import dev.multipaxos.testkit.ranges.RangeScenario;
 import dev.multipaxos.testkit.ranges.World;
 import dev.multipaxos.wire.catalog.GroupEntry;
-import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -48,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 final class HostedRanges implements World {
 
     private static final int SECONDS = 8;
-    private static final SimulationConfig CONFIG = SimulationConfig.parse("groups=1,faults=-DRIFT-CLOCK_JUMP-WITNESS");
+
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
     /**
@@ -62,7 +61,8 @@ final class HostedRanges implements World {
     private final long boundMicros;
     private final RangeHistoryChecker rangeHistoryChecker;
     private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
-    private final GroupType<StateMachine<Request, Answer>, Request, Answer> rangeType;
+    private final Map<Integer, HostedRangeType> rangeTypes = new TreeMap<>();
+    private final SimulationConfig config;
     private final Set<HostRuntime> kept = new HashSet<>(); // The host runtimes that already run range maintenance.
     private boolean isOver;
 
@@ -73,11 +73,15 @@ final class HostedRanges implements World {
         rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0);
         directoryType = GroupType.of(
                 GroupNames.DIRECTORY_TYPE,
-                name -> new DirectoryMachine(clock(boundMicros, 0)),
+                name -> new DirectoryMachine(clock(boundMicros, 0), this::allReadFormat2),
                 Messages.REQUESTS,
                 Messages.ANSWERS);
-        rangeType = GroupType.of(GroupNames.RANGE_TYPE, Watched::new, Messages.REQUESTS, Messages.ANSWERS);
-        world.otherTypes = List.of(directoryType, rangeType);
+        world.otherTypes = host -> List.of(
+                directoryType,
+                rangeTypes
+                        .computeIfAbsent(host, first -> new HostedRangeType(rangeHistoryChecker, random))
+                        .start());
+        config = SimulationConfig.parse("groups=1,faults=-DRIFT-WITNESS" + (boundMicros > 0 ? "-CLOCK_JUMP" : ""));
         world.retention = world.retention.withSnapshotEveryBytes(8 << 10 << random.nextInt(4));
         world.segmentBytes = 256 << 10;
     }
@@ -90,7 +94,7 @@ final class HostedRanges implements World {
     }
 
     private void run() {
-        HostSwarm swarm = HostSwarm.draw(random, CONFIG);
+        HostSwarm swarm = HostSwarm.draw(random, config);
         world.follow(swarm);
         world.bootstrap(swarm.hosts());
         startMaintenance();
@@ -107,7 +111,7 @@ final class HostedRanges implements World {
         HostLoad load = new HostLoad(world, swarm, List.of("g0"), Long.MAX_VALUE);
         load.createAll();
         load.plan();
-        new HostChaos<>(world, swarm, CONFIG, load).plan();
+        new HostChaos<>(world, swarm, config, load).plan();
         world.pass(Duration.ofSeconds(SECONDS));
         isOver = true;
 
@@ -176,6 +180,7 @@ final class HostedRanges implements World {
         boolean isDue = nanoTime() >= dueNanos;
         if (isDue) {
             maintenance.tick();
+            requireNonNull(rangeTypes.get(host.id)).tick();
         }
         long nextNanos = isDue ? nanoTime() + Maintenance.TICK.toNanos() : dueNanos;
         later(world.timing.tick().toNanos(), () -> watch(host, life, process, maintenance, nextNanos));
@@ -192,7 +197,7 @@ final class HostedRanges implements World {
 
             @Override
             public CompletableFuture<?> create(int group) {
-                return process.call(() -> life.calls().create(type(group), GroupNames.of(group), 3));
+                return process.call(() -> life.calls().create(type(host, group), GroupNames.of(group), 3));
             }
 
             @Override
@@ -244,14 +249,14 @@ final class HostedRanges implements World {
             List<SteppedHost> own = world.up().stream()
                     .filter(host -> wantsLeader
                             ? host.id == world.leader(name)
-                            : host.calls().find(type(group), name) != null)
+                            : host.calls().find(type(host, group), name) != null)
                     .toList();
             if (world.up().isEmpty()) {
                 return;
             }
-            var unused = any(own.isEmpty() ? world.up() : own)
-                    .calls()
-                    .whenOpen(type(group), name, DEADLINE, call)
+            SteppedHost target = any(own.isEmpty() ? world.up() : own);
+            var unused = target.calls()
+                    .whenOpen(type(target, group), name, DEADLINE, call)
                     .whenComplete(
                             (result, failure) -> later(random.nextLong(1_000_000), () -> end(answer, result, failure)));
         });
@@ -269,8 +274,22 @@ final class HostedRanges implements World {
         }
     }
 
-    private GroupType<StateMachine<Request, Answer>, Request, Answer> type(int group) {
-        return group == GroupNames.DIRECTORY ? directoryType : rangeType;
+    private GroupType<StateMachine<Request, Answer>, Request, Answer> type(SteppedHost host, int group) {
+        return group == GroupNames.DIRECTORY
+                ? directoryType
+                : requireNonNull(rangeTypes.get(host.id)).current();
+    }
+
+    private boolean allReadFormat2() {
+        return world.up().stream()
+                .anyMatch(host -> host.runtime()
+                                .catalogNode()
+                                .assembly()
+                                .execution()
+                                .levels()
+                                .now()
+                                .level()
+                        >= Messages.FORMAT_2_LEVEL);
     }
 
     @Override
@@ -300,36 +319,5 @@ final class HostedRanges implements World {
     @Override
     public SplittableRandom random() {
         return random;
-    }
-
-    /** A range that reports each executed command to the checker. */
-    private final class Watched implements StateMachine<Request, Answer> {
-        private final RangeMachine range;
-
-        Watched(String name) {
-            range = new RangeMachine(name, Optional::empty);
-        }
-
-        @Override
-        public Answer apply(Context at, Request command) {
-            Answer answer = range.apply(at, command);
-            rangeHistoryChecker.executed(command, answer);
-            return answer;
-        }
-
-        @Override
-        public Answer query(Request query) {
-            return range.query(query);
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return range.snapshot();
-        }
-
-        @Override
-        public void restore(InputStream in) throws IOException {
-            range.restore(in);
-        }
     }
 }

@@ -30,8 +30,8 @@ final class RangeMutants {
                         "machine/Commits",
                         "SPAN_NOT_VERIFIED",
                         "only the first key of a span that was read is verified",
-                        "newest = state.versions.next(keys, newest);",
-                        "newest = null;"),
+                        "while (chains.hasNext()) {",
+                        "if (chains.hasNext()) {"),
                 of(
                         "machine/Commits",
                         "READ_PASSES_A_HELD_WRITE",

@@ -33,7 +33,8 @@ final class SteppedHost extends SimulatedHost {
 
     @Override
     List<GroupType<?, ?, ?>> types() {
-        return Stream.concat(types.values().stream(), world.otherTypes.stream()).toList();
+        return Stream.concat(types.values().stream(), world.otherTypes.apply(id).stream())
+                .toList();
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
 
     private static final int HOSTS_MAX = 64;
 
-    List<GroupType<?, ?, ?>> otherTypes = List.of(); // The group types other than the Ledger types.
+    IntFunction<List<GroupType<?, ?, ?>>> otherTypes = host -> List.of(); // called at each start of a host
 
     private int calls;
 

@@ -1,0 +1,237 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.ranges.RangeStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+import org.rocksdb.WriteBatch;
+
+/**
+ * An open {@link RocksRangeStore}. All rows are in one column family, whose write buffers RocksDB flushes in order, so
+ * a crash loses only the latest writes. Thread-safe: a call after {@link #close} fails without touching native memory.
+ */
+final class RangeDatabase implements RangeStore.Open {
+
+    private static final int PAGE_BYTES = 128 << 10;
+
+    /** A flush starts after this delay, because all ranges of a host usually request one at about the same time. */
+    private static final long FLUSH_DELAY_MILLIS = 20;
+
+    private interface Call<T extends @Nullable Object> {
+        T on(RocksDB db) throws RocksDBException;
+    }
+
+    private final RocksStore store;
+    private final Database database;
+    private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
+    private final Set<Frozen> snapshots = ConcurrentHashMap.newKeySet();
+    private boolean isClosed; // guarded by closeLock
+
+    // These fields are guarded by this object's lock.
+    private CompletableFuture<?> lastFlush = CompletableFuture.completedFuture(true);
+    private boolean hasLastFlushStarted = true;
+
+    RangeDatabase(RocksStore store, Database database) {
+        this.store = store;
+        this.database = database;
+    }
+
+    private <T extends @Nullable Object> T call(Call<T> call) {
+        closeLock.readLock().lock();
+        try {
+            if (isClosed) {
+                throw new StoreFailedException(store + " is closed", null);
+            }
+            database.checkHealthy();
+            return call.on(database.db());
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        } finally {
+            closeLock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public @Nullable Bytes get(Bytes key) {
+        return wrap(call(db -> db.get(key.array(), key.offset(), key.length())));
+    }
+
+    private static @Nullable Bytes wrap(byte @Nullable [] value) {
+        return value == null ? null : Bytes.wrap(value);
+    }
+
+    private static byte[] unwrap(Bytes bytes) {
+        return bytes.length() == bytes.array().length ? bytes.array() : bytes.toArray();
+    }
+
+    @Override
+    public List<RangeStore.Row> scan(Bytes from, Bytes to, boolean descending, int limit) {
+        return scanAt(null, from, to, descending, limit);
+    }
+
+    private List<RangeStore.Row> scanAt(
+            @Nullable Snapshot snapshot, Bytes from, Bytes to, boolean descending, int limit) {
+        return call(db -> {
+            try (Slice low = new Slice(unwrap(from));
+                    Slice high = new Slice(unwrap(to));
+                    ReadOptions options = new ReadOptions()
+                            .setSnapshot(snapshot)
+                            .setFillCache(snapshot == null)
+                            .setTotalOrderSeek(true)
+                            .setIterateLowerBound(low)
+                            .setIterateUpperBound(high);
+                    RocksIterator cursor = db.newIterator(options)) {
+                Runnable move = descending ? cursor::seekToLast : cursor::seekToFirst;
+                Runnable step = descending ? cursor::prev : cursor::next;
+                List<RangeStore.Row> rows = new ArrayList<>();
+                for (long bytes = 0; rows.size() < limit && bytes < PAGE_BYTES; move = step) {
+                    move.run();
+                    if (!cursor.isValid()) {
+                        break;
+                    }
+                    byte[] key = cursor.key();
+                    byte[] value = cursor.value();
+                    rows.add(new RangeStore.Row(Bytes.wrap(key), Bytes.wrap(value)));
+                    bytes += key.length + value.length;
+                }
+                cursor.status();
+                return rows;
+            }
+        });
+    }
+
+    @Override
+    public void write(List<RangeStore.Row> rows) {
+        call(db -> {
+            try (WriteBatch batch = new WriteBatch()) {
+                for (RangeStore.Row row : rows) {
+                    Bytes value = row.value();
+                    if (value == null) {
+                        batch.delete(unwrap(row.key()));
+                    } else {
+                        batch.put(unwrap(row.key()), unwrap(value));
+                    }
+                }
+                db.write(database.writeOptions(), batch);
+                return true;
+            }
+        });
+    }
+
+    @Override
+    public void delete(Bytes from, Bytes to) {
+        call(db -> {
+            db.deleteRange(database.writeOptions(), unwrap(from), unwrap(to));
+            return true;
+        });
+    }
+
+    @Override
+    public synchronized CompletableFuture<?> flush() {
+        if (hasLastFlushStarted) {
+            hasLastFlushStarted = false;
+            lastFlush = lastFlush.handleAsync(
+                    (before, failure) -> flushNow(),
+                    CompletableFuture.delayedExecutor(FLUSH_DELAY_MILLIS, TimeUnit.MILLISECONDS, OpenStore.FLUSHES));
+        }
+        return lastFlush;
+    }
+
+    private boolean flushNow() {
+        synchronized (this) {
+            hasLastFlushStarted = true;
+        }
+        return call(db -> {
+            database.flush();
+            return true;
+        });
+    }
+
+    @Override
+    public RangeStore.Reader snapshot() {
+        return call(db -> {
+            Frozen frozen = new Frozen(db.getSnapshot());
+            snapshots.add(frozen);
+            return frozen;
+        });
+    }
+
+    @Override
+    public void close() {
+        closeLock.writeLock().lock();
+        try {
+            if (!isClosed) {
+                isClosed = true;
+                snapshots.forEach(frozen -> database.db().releaseSnapshot(frozen.snapshot));
+                snapshots.clear();
+                database.close();
+            }
+        } finally {
+            closeLock.writeLock().unlock();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return store.toString();
+    }
+
+    private final class Frozen implements RangeStore.Reader {
+        private final Snapshot snapshot;
+
+        Frozen(Snapshot snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        private Snapshot live() {
+            if (!snapshots.contains(this)) {
+                throw new IllegalStateException("this snapshot of " + store + " is closed");
+            }
+            return snapshot;
+        }
+
+        @Override
+        public synchronized @Nullable Bytes get(Bytes key) {
+            return wrap(call(db -> {
+                try (ReadOptions options = new ReadOptions().setSnapshot(live())) {
+                    return db.get(options, unwrap(key));
+                }
+            }));
+        }
+
+        @Override
+        public synchronized List<RangeStore.Row> scan(Bytes from, Bytes to, boolean descending, int limit) {
+            return scanAt(live(), from, to, descending, limit);
+        }
+
+        @Override
+        public synchronized void close() {
+            closeLock.readLock().lock();
+            try {
+                if (snapshots.remove(this)) {
+                    database.db().releaseSnapshot(snapshot);
+                }
+            } finally {
+                closeLock.readLock().unlock();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return store.toString();
+        }
+    }
+}

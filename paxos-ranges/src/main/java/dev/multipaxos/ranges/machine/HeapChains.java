@@ -1,0 +1,69 @@
+package dev.multipaxos.ranges.machine;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Iterator;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps chains in a sorted map. A small hash table of recently used chains saves most searches for busy keys. A hash
+ * table of all keys would need a third more memory for small values.
+ */
+final class HeapChains implements Chains {
+
+    private static final int RECENT_MAX = 16_384;
+
+    private final NavigableMap<ByteString, Chain> sorted = new TreeMap<>(Span.ORDER);
+    private @Nullable Chain[] recent = new Chain[16];
+
+    @Override
+    public @Nullable Chain get(ByteString key) {
+        int slot = slot(key);
+        Chain chain = recent[slot];
+        if (chain == null || !chain.key.equals(key)) {
+            chain = sorted.get(key);
+            recent[slot] = chain;
+        }
+        return chain;
+    }
+
+    @Override
+    public Chain edit(ByteString key) {
+        Chain chain = get(key);
+        if (chain == null) {
+            chain = new Chain(key);
+            put(chain);
+        }
+        return chain;
+    }
+
+    void put(Chain chain) {
+        sorted.put(chain.key, chain);
+        if (recent.length < Math.min(4L * sorted.size(), RECENT_MAX)) {
+            recent = new Chain[2 * recent.length];
+        }
+        recent[slot(chain.key)] = chain;
+    }
+
+    @Override
+    public void onEmptied(Chain chain) {
+        sorted.remove(chain.key);
+        recent[slot(chain.key)] = null;
+    }
+
+    @Override
+    public Iterator<Chain> scan(ByteString from, @Nullable ByteString to, boolean descending) {
+        return Chains.scan(sorted, from, to, descending);
+    }
+
+    /** The hash code of {@link ByteString} is not used, because it collides for most numeric keys. */
+    private int slot(ByteString key) {
+        int hash = 0;
+        for (int i = 0; i < key.size(); i++) {
+            hash = (hash + key.byteAt(i)) * 0x9e3779b1;
+        }
+        return hash >>> Integer.numberOfLeadingZeros(recent.length - 1);
+    }
+}

@@ -1,0 +1,20 @@
+package dev.multipaxos.ranges.machine;
+
+import dev.multipaxos.GroupStatus;
+import java.util.Optional;
+
+/** What a replica of a range needs from its host. No method blocks, and no command's result depends on them. */
+@FunctionalInterface
+public interface ReplicaHost {
+
+    /** {@return the status of the range's group on this host} */
+    Optional<GroupStatus> status();
+
+    /** Reports the size of the range after it has changed by some kilobytes. */
+    default void onResized(long bytes) {}
+
+    /** {@return the size of overwritten versions that this replica can afford to keep for a backup} */
+    default long pinBytes() {
+        return Versions.HIDDEN_BYTES_MAX;
+    }
+}

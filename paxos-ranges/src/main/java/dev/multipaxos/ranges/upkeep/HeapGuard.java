@@ -1,0 +1,111 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.wire.GroupNames;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stops the ranges of a host from growing when they reach their share of its heap. A follower cannot refuse a command,
+ * so the guard puts a claim into the log of each range that grows, and all replicas then refuse alike. Thread-safe.
+ */
+public final class HeapGuard {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HeapGuard.class);
+    private static final long RENEW_NANOS = 3_000_000_000L;
+
+    private final long bytesMax;
+
+    // These fields are guarded by this object's lock.
+    private final Map<Integer, Long> sizes = new HashMap<>();
+    private final Set<Integer> blocked = new TreeSet<>();
+    private long bytes;
+    private long renewedNanos;
+    private @Nullable Caller caller; // null until the host has started
+    private Claim claim = Claim.getDefaultInstance();
+
+    public HeapGuard(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    /** Starts to enforce the limit for the host at the given address. */
+    public synchronized void start(Caller started, String address) {
+        caller = started;
+        renewedNanos = started.groups().nanoTime();
+        claim = Claim.newBuilder()
+                .setId(started.groups().random() | 1)
+                .setFull(
+                        "the ranges of the server at " + address + " have reached their limit of " + bytesMax
+                                + " bytes of heap (RangeServer.Builder.heapBytes), so transactions that add data are refused. Delete data, add servers, enlarge the heap, or keep the ranges on disk (RangeServer.Builder.store)")
+                .build();
+    }
+
+    /** Records the size of this host's replica of a range. */
+    public synchronized void onResized(int range, long size) {
+        long growth = size - Objects.requireNonNullElse(sizes.put(range, size), 0L);
+        bytes += growth;
+        if (growth > 0 && bytes > bytesMax && caller != null && blocked.add(range)) {
+            if (blocked.size() == 1) {
+                LOG.warn("{}", claim.getFull());
+            }
+            block(caller, range);
+        }
+    }
+
+    /** Claims need format 2. A host that leads no range may have to ask the directory for the format first. */
+    private void block(Caller via, int range) {
+        Request.Builder command = Request.newBuilder()
+                .setClaim(claim.toBuilder().setRenewal(via.groups().nanoTime()));
+        CompletableFuture<?> formatKnown = via.hasFormat2()
+                ? Futures.done()
+                : via.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setKnows(range));
+        Futures.logFailure(formatKnown.thenCompose(
+                known -> via.hasFormat2() ? via.propose(range, command).thenAccept(claimed -> {}) : Futures.done()));
+    }
+
+    /**
+     * Renews the claims, or releases them once 5% of the limit are free.
+     *
+     * @param isHosted tells whether this host still has a replica of a range
+     */
+    public synchronized void tick(IntPredicate isHosted) {
+        Caller via = caller;
+        if (via == null || (blocked.isEmpty() && bytes < bytesMax / 2)) {
+            return;
+        }
+        sizes.keySet().removeIf(range -> !isHosted.test(range));
+        bytes = sizes.values().stream().mapToLong(size -> size).sum();
+        boolean hasRoom = bytes < bytesMax - bytesMax / 20;
+        boolean isRenewalDue = via.groups().nanoTime() - renewedNanos >= RENEW_NANOS;
+        if (hasRoom && !blocked.isEmpty()) {
+            LOG.info("the ranges use {} of {} bytes of heap, and accept new data again", bytes, bytesMax);
+        }
+        for (int range : List.copyOf(blocked)) {
+            if (hasRoom || !sizes.containsKey(range)) {
+                blocked.remove(range);
+                if (via.hasFormat2()) {
+                    Futures.logFailure(via.propose(range, Request.newBuilder().setRelease(claim.getId())));
+                }
+            } else if (isRenewalDue) {
+                renewedNanos = via.groups().nanoTime();
+                block(via, range);
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.GroupType;
+import dev.multipaxos.ManagedStateMachine;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFactory;
+import dev.multipaxos.ranges.machine.DiskRanges;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.testkit.ranges.MemoryRangeStore;
+import dev.multipaxos.testkit.ranges.RangeHistoryChecker;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The group type for the ranges of one simulated host. At any of its starts, the host may migrate from the heap to a
+ * store. The replicas report each executed command to the checker.
+ */
+final class HostedRangeType {
+
+    private final RangeHistoryChecker checker;
+    private final SplittableRandom random;
+    private final Map<Long, MemoryRangeStore> stores = new HashMap<>(); // A new data directory gets a new store.
+    private @Nullable DiskRanges onDisk;
+    private GroupType<?, Request, Answer> type;
+
+    HostedRangeType(RangeHistoryChecker checker, SplittableRandom random) {
+        this.checker = checker;
+        this.random = random;
+        this.type = GroupType.of(
+                        GroupNames.RANGE_TYPE,
+                        name -> new Watched(new RangeMachine(name, Optional::empty)),
+                        Messages.REQUESTS,
+                        Messages.ANSWERS)
+                .withFeatureLevel(Messages.FORMAT_2_LEVEL);
+    }
+
+    /** {@return the type for a start of the host} */
+    GroupType<?, ?, ?> start() {
+        if (random.nextBoolean()) {
+            type = GroupType.stored(GroupNames.RANGE_TYPE, new Stores(), Messages.REQUESTS, Messages.ANSWERS)
+                    .withFeatureLevel(Messages.FORMAT_2_LEVEL);
+        }
+        return type;
+    }
+
+    @SuppressWarnings("unchecked") // Callers use only the methods of StateMachine.
+    GroupType<StateMachine<Request, Answer>, Request, Answer> current() {
+        return (GroupType<StateMachine<Request, Answer>, Request, Answer>) type;
+    }
+
+    void tick() {
+        if (onDisk != null) {
+            onDisk.tick();
+        }
+    }
+
+    private final class Stores implements StoreFactory<WatchedOnDisk> {
+        @Override
+        public Set<Integer> attach(long storageId) throws IOException {
+            onDisk = new DiskRanges(
+                    stores.computeIfAbsent(storageId, first -> new MemoryRangeStore(random)),
+                    1024L << random.nextInt(12),
+                    name -> Optional::empty);
+            return onDisk.attach(storageId);
+        }
+
+        @Override
+        public WatchedOnDisk make(String group, int store) {
+            return new WatchedOnDisk(requireNonNull(onDisk).make(group, store));
+        }
+
+        @Override
+        public void delete(int store) {
+            requireNonNull(onDisk).delete(store);
+        }
+    }
+
+    private class Watched implements StateMachine<Request, Answer> {
+        private final StateMachine<Request, Answer> range;
+
+        Watched(StateMachine<Request, Answer> range) {
+            this.range = range;
+        }
+
+        @Override
+        public Answer apply(Context at, Request command) {
+            Answer answer = range.apply(at, command);
+            checker.executed(command, answer);
+            return answer;
+        }
+
+        @Override
+        public Answer query(Request query) {
+            return range.query(query);
+        }
+
+        @Override
+        public OptionalLong digest(Context at) {
+            return range.digest(at);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return range.snapshot();
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            range.restore(in);
+        }
+    }
+
+    private final class WatchedOnDisk extends Watched implements ManagedStateMachine<Request, Answer> {
+        private final ManagedStateMachine<Request, Answer> stored;
+
+        WatchedOnDisk(ManagedStateMachine<Request, Answer> stored) {
+            super(stored);
+            this.stored = stored;
+        }
+
+        @Override
+        public long open(Consumer<Entry> entries) throws IOException {
+            return stored.open(entries);
+        }
+
+        @Override
+        public void executed(long slot, List<Entry> changed) {
+            stored.executed(slot, changed);
+        }
+
+        @Override
+        public long durableSlot() {
+            return stored.durableSlot();
+        }
+
+        @Override
+        public CompletableFuture<?> requestFlush() {
+            return stored.requestFlush();
+        }
+
+        @Override
+        public void install(long slot, List<Entry> entries, InputStream in) throws IOException {
+            stored.install(slot, entries, in);
+        }
+
+        @Override
+        public void restore(InputStream in) {
+            stored.restore(in);
+        }
+
+        @Override
+        public void close() {
+            stored.close();
+        }
+    }
+}
