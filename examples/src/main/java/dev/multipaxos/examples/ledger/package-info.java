@@ -1,7 +1,4 @@
-/**
- * Two examples of the transactional sorted map that spans many groups. The first is a minimal program. The second is a
- * ledger that keeps running while its processes are killed.
- */
+/** A minimal server and client of the transactional sorted map that spans many groups. */
 @NullMarked
 package dev.multipaxos.examples.ledger;
 

@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.RangesException;
@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /** Polls for conditions. The timeout is long enough for a slow machine and serves only to end a run that is stuck. */
 final class ConditionPoller {
     private static final Duration LIMIT = Duration.ofMinutes(3);
-    private static final long PAUSE_MILLIS = 10;
+    private static final long PAUSE_MILLIS = 25;
 
     private final Runnable check;
 

@@ -1,6 +1,7 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.Table;
@@ -19,7 +20,7 @@ final class Books {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 1_000;
 
-    /** The account that takes part in half of all operations. */
+    /** The account that is used far more often than any other. */
     static final int HOT = 500;
 
     /** A summary of all accounts at one point in time. */
@@ -70,17 +71,40 @@ final class Books {
     }
 
     /**
-     * Moves an amount, or the whole balance if that is less, and increments the teller's counter in the same
-     * transaction.
+     * Moves an amount and increments the teller's counter. The ranges check and change the balances during the commit,
+     * so the transaction reads nothing.
+     *
+     * @return false if the balance is too low, in which case nothing has changed
      */
-    void transfer(String teller, int from, int to, long amount) {
-        ranges.transact(tx -> {
-            long balance = tx.get(accounts, key(from)).orElseThrow();
-            long moved = Math.min(amount, balance);
-            tx.put(accounts, key(from), balance - moved);
-            tx.put(accounts, key(to), tx.get(accounts, key(to)).orElseThrow() + moved);
-            tx.put(counters, teller, tx.get(counters, teller).orElse(0L) + 1);
-            return moved;
+    boolean transfer(String teller, int from, int to, long amount) {
+        try {
+            return ranges.transact(tx -> {
+                tx.require(accounts, key(from), amount);
+                tx.add(accounts, key(from), -amount);
+                tx.add(accounts, key(to), amount);
+                tx.add(counters, teller, 1);
+                return true;
+            });
+        } catch (CheckFailedException e) {
+            if (e.reason() != CheckFailedException.Reason.TOO_LOW) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Has the effect of {@link #transfer}, but reads the balances first, and is retried if they change meanwhile. */
+    boolean readAndTransfer(String teller, int from, int to, long amount) {
+        return ranges.transact(tx -> {
+            Map<String, Long> balances = tx.getAll(accounts, List.of(key(from), key(to)));
+            long remaining = balances.getOrDefault(key(from), 0L) - amount;
+            if (remaining < 0) {
+                return false;
+            }
+            tx.put(accounts, key(from), remaining);
+            tx.put(accounts, key(to), balances.getOrDefault(key(to), 0L) + amount);
+            tx.add(counters, teller, 1);
+            return true;
         });
     }
 
@@ -95,8 +119,16 @@ final class Books {
 
     /** {@return the total and all counters, read in one transaction} */
     Closing closing() {
-        return ranges.transact(tx -> new Closing(
-                total(tx), tx.scan(counters).collect(Collectors.toMap(Table.Entry::key, Table.Entry::value))));
+        return ranges.transact(tx -> new Closing(total(tx), counters(tx)));
+    }
+
+    /** {@return all counters, read from a view} */
+    Map<String, Long> counters() {
+        return ranges.view(this::counters);
+    }
+
+    private Map<String, Long> counters(View view) {
+        return view.scan(counters).collect(Collectors.toMap(Table.Entry::key, Table.Entry::value));
     }
 
     private Total total(View view) {

@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.examples.kv.demo.ServerProcess;
@@ -15,11 +15,6 @@ import java.util.stream.IntStream;
  * process is started.
  */
 final class Processes implements AutoCloseable {
-    static final int HOSTS = 5;
-
-    // These options suit many short-lived JVMs on a few cores.
-    private static final List<String> JAVA_OPTIONS =
-            List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Dkv.log=INFO");
 
     /** A process that should be running, and its output. */
     private static final class Running {
@@ -35,39 +30,73 @@ final class Processes implements AutoCloseable {
     }
 
     private final Path directory;
-    private final List<String> addresses =
-            FreePorts.find(HOSTS).stream().map(port -> "127.0.0.1:" + port).toList();
+    private final Setup setup;
+    private final String hostPrefix;
+    private List<String> addresses = List.of();
     private final Map<String, Running> running = new LinkedHashMap<>();
     private final Map<String, Tail> outputs = new LinkedHashMap<>(); // Includes killed processes.
     private final Tally tally = new Tally();
     private int clientsStarted;
     private boolean isClosed;
 
-    Processes(Path directory) {
+    Processes(Path directory, Setup setup, String hostPrefix) {
+        this.setup = setup;
+        this.hostPrefix = hostPrefix;
         this.directory = directory;
     }
 
-    List<String> addresses() {
+    /** {@return the addresses of the hosts} The ports are chosen at the first call, shortly before they are used. */
+    synchronized List<String> addresses() {
+        if (addresses.isEmpty()) {
+            addresses = FreePorts.find(setup.hosts()).stream().map(port -> "127.0.0.1:" + port).toList();
+        }
         return addresses;
+    }
+
+    Setup setup() {
+        return setup;
+    }
+
+    void startHosts() {
+        IntStream.rangeClosed(1, setup.hosts()).forEach(this::startHost);
+    }
+
+    /** {@return the names of all hosts, which are also the names of their directories} */
+    List<String> hosts() {
+        return IntStream.rangeClosed(1, setup.hosts()).mapToObj(this::host).toList();
+    }
+
+    /** {@return the process ids of the running hosts} */
+    synchronized List<Long> hostPids() {
+        return hosts().stream().filter(running::containsKey).map(name -> get(name).process.pid()).toList();
+    }
+
+    /** Sends SIGKILL to all hosts before it waits for any of them. */
+    synchronized void killHosts() {
+        hostPids().forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
+        hosts().forEach(this::kill);
     }
 
     /** Starts a host and returns the host's name. If the host has files from an earlier start, it uses them. */
     synchronized String startHost(int id) {
         String name = host(id);
         List<String> program = new ArrayList<>(List.of(LedgerHost.class.getName(), String.valueOf(id), name));
-        IntStream.rangeClosed(1, HOSTS).forEach(other -> program.add(other + "=" + addresses.get(other - 1)));
+        program.add(String.valueOf(setup.rate()));
+        program.add(String.valueOf(setup.dataBytes()));
+        IntStream.rangeClosed(1, setup.hosts()).forEach(other -> program.add(other + "=" + addresses().get(other - 1)));
         return start(name, program);
     }
 
-    static String host(int id) {
-        return "host-" + id;
+    String host(int id) {
+        return hostPrefix + id;
     }
 
     /** Starts a client and returns its unique name. */
     synchronized String startClient() {
         String name = "client-" + ++clientsStarted;
         List<String> program = new ArrayList<>(List.of(LedgerClient.class.getName(), name));
-        program.addAll(addresses);
+        program.add(String.valueOf(setup.rate() / setup.clients()));
+        program.addAll(addresses());
         return start(name, program);
     }
 
@@ -76,7 +105,10 @@ final class Processes implements AutoCloseable {
             throw new LedgerFailure("the ledger is shutting down");
         }
         Path log = directory.resolve(name + ".log");
-        ServerProcess process = new ServerProcess(JAVA_OPTIONS, program, directory, log);
+        List<String> options = new ArrayList<>(setup.javaOptions());
+        // RocksDB unpacks its native library into a temporary file, which a killed process cannot delete.
+        options.add("-Djava.io.tmpdir=" + directory);
+        ServerProcess process = new ServerProcess(options, program, directory, log);
         process.start();
         running.put(name, new Running(process, outputs.computeIfAbsent(name, first -> new Tail(log))));
         return name;

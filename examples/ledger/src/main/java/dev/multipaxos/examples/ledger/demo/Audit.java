@@ -1,6 +1,6 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
-import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.examples.ledger.demo.Tally.Step;
 import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
 import java.io.PrintWriter;
@@ -42,15 +42,21 @@ final class Audit {
                     closing.counters().values().stream().mapToLong(one -> one).sum();
             out.printf(
                     Locale.ROOT,
-                    "%,d transfers were acknowledged, and each is there once; %d failed without"
-                            + " effect%n%d were in flight when their client was killed, and %d had an unknown"
-                            + " outcome; %d of these two kinds were committed%n",
+                    "%,d transfers were acknowledged, and each is there once%n%,d were declined for lack of money,"
+                            + " and %d failed without effect%n%d were in flight when their client was killed,"
+                            + " and %d had an unknown outcome; %d of these two kinds were committed%n",
                     tally.count(Step.ACKNOWLEDGED),
-                    tally.count(Step.FAILED),
+                    tally.count(Step.DECLINED), tally.count(Step.FAILED),
                     tally.open(),
                     tally.count(Step.UNKNOWN),
                     counted - tally.count(Step.ACKNOWLEDGED));
         }
+        return wrong;
+    }
+
+    /** Checks that the accounts were in several ranges during {@link #run}, and returns the violations. */
+    List<String> checkSplit() {
+        List<String> wrong = new ArrayList<>();
         if (Books.splits(ranges) > 0) {
             out.printf(
                     Locale.ROOT,

@@ -1,7 +1,7 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.examples.ledger.demo.Tally.Step;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.RangesException;
 import java.io.IOException;
@@ -19,13 +19,16 @@ import java.util.concurrent.locks.LockSupport;
  * tellers finish their current transfers and exit.
  */
 public final class LedgerClient {
-    private static final int TELLERS = 2;
+    private static final int TELLERS_MAX = 24;
     private static final int AMOUNT_MAX = 100;
 
-    // The pauses limit the load, regardless of the machine's speed. Ranges split under load, so the pauses also limit
-    // the number of ranges.
-    private static final long TRANSFER_PAUSE_MILLIS = 150;
-    private static final long READ_PAUSE_MILLIS = 80;
+    // One in this many transfers uses the hot account. Transactions across ranges hold its key one after another.
+    private static final int HOT_ONE_IN = 20;
+
+    // One in this many transfers reads the balances before it writes them.
+    private static final int READING_ONE_IN = 10;
+
+    private static final long READ_INTERVAL_NANOS = 50_000_000;
 
     private final Books books;
     private final Random random = new Random();
@@ -38,7 +41,7 @@ public final class LedgerClient {
     /**
      * Runs a client.
      *
-     * @param arguments a unique client name, followed by the hosts as {@code host:port}
+     * @param arguments a unique client name, the maximum transfers per second, and the hosts as {@code host:port}
      * @throws IOException if standard input cannot be read
      * @throws InterruptedException never
      */
@@ -47,16 +50,17 @@ public final class LedgerClient {
             failure.printStackTrace();
             System.exit(1); // The ledger process detects the exit.
         });
-        try (Ranges ranges = Ranges.connect(Arrays.copyOfRange(arguments, 1, arguments.length))) {
-            new LedgerClient(new Books(ranges)).work(arguments[0]);
+        try (Ranges ranges = Ranges.connect(Arrays.copyOfRange(arguments, 2, arguments.length))) {
+            new LedgerClient(new Books(ranges)).work(arguments[0], Integer.parseInt(arguments[1]));
         }
     }
 
-    private void work(String name) throws IOException, InterruptedException {
-        List<Thread> threads = new ArrayList<>(List.of(repeat(this::readBalances, READ_PAUSE_MILLIS)));
-        for (int i = 1; i <= TELLERS; i++) {
+    private void work(String name, int rate) throws IOException, InterruptedException {
+        List<Thread> threads = new ArrayList<>(List.of(repeat(this::readBalances, READ_INTERVAL_NANOS)));
+        int tellers = Math.min(TELLERS_MAX, 1 + rate / 10);
+        for (int i = 1; i <= tellers; i++) {
             String teller = name + "." + i;
-            threads.add(repeat(() -> transfer(teller), TRANSFER_PAUSE_MILLIS));
+            threads.add(repeat(() -> transfer(teller), TimeUnit.SECONDS.toNanos(tellers) / rate));
         }
         System.in.transferTo(OutputStream.nullOutputStream());
         isEnding = true;
@@ -65,11 +69,14 @@ public final class LedgerClient {
         }
     }
 
-    private Thread repeat(Runnable step, long pauseMillis) {
+    private Thread repeat(Runnable step, long intervalNanos) {
         Thread thread = new Thread(() -> {
             while (!isEnding) {
+                long nextNanos = System.nanoTime() + intervalNanos;
                 step.run();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
+                while (nextNanos - System.nanoTime() > 0) {
+LockSupport.parkNanos(nextNanos - System.nanoTime());
+}
             }
         });
         thread.start();
@@ -77,19 +84,28 @@ public final class LedgerClient {
     }
 
     private void transfer(String teller) {
-        int one = random.nextBoolean() ? Books.HOT : random.nextInt(Books.ACCOUNTS);
+        int one = random.nextInt(HOT_ONE_IN) == 0 ? Books.HOT : random.nextInt(Books.ACCOUNTS);
         int other = (one + random.nextInt(1, Books.ACCOUNTS)) % Books.ACCOUNTS;
         boolean pays = random.nextBoolean();
-        printStep(Step.BEGUN, teller);
+        print(Step.BEGUN + " " + teller);
+        long startNanos = System.nanoTime();
+        Step outcome = transfer(teller, pays ? one : other, pays ? other : one);
+        print(outcome + " " + teller + " " + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+    }
+
+    private Step transfer(String teller, int from, int to) {
+        long amount = random.nextInt(1, AMOUNT_MAX + 1);
         try {
-            books.transfer(teller, pays ? one : other, pays ? other : one, random.nextInt(1, AMOUNT_MAX + 1));
-            printStep(Step.ACKNOWLEDGED, teller);
+            boolean isCovered = random.nextInt(READING_ONE_IN) == 0
+                    ? books.readAndTransfer(teller, from, to, amount)
+                    : books.transfer(teller, from, to, amount);
+            return isCovered ? Step.ACKNOWLEDGED : Step.DECLINED;
         } catch (PaxosException e) {
             System.err.println(teller + ": " + e);
-            printStep(e.mayHaveBeenApplied() ? Step.UNKNOWN : Step.FAILED, teller);
+            return e.mayHaveBeenApplied() ? Step.UNKNOWN : Step.FAILED;
         } catch (RangesException e) {
             System.err.println(teller + ": " + e);
-            printStep(Step.FAILED, teller);
+            return Step.FAILED;
         }
     }
 
@@ -106,9 +122,9 @@ public final class LedgerClient {
         }
     }
 
-    private static void printStep(Step step, String teller) {
+    private static void print(String line) {
         // Print the line in one write, so that killing the process cannot leave a partial line.
-        System.out.print(step + " " + teller + "\n");
+        System.out.print(line + "\n");
         System.out.flush();
     }
 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import java.io.IOException;
 import java.io.InputStream;

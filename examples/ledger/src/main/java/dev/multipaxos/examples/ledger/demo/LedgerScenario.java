@@ -1,6 +1,6 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
-import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.examples.ledger.demo.Tally.Step;
 import dev.multipaxos.ranges.RangeStatus;
 import java.io.PrintWriter;
 import java.util.ArrayDeque;
@@ -12,7 +12,6 @@ import java.util.Optional;
  * step. Used by one thread.
  */
 final class LedgerScenario {
-    private static final int CLIENTS = 3;
 
     /** How many transfers must be acknowledged to show that the ledger is making progress. */
     private static final int PROGRESS = 25;
@@ -35,11 +34,11 @@ final class LedgerScenario {
      * a client have been killed.
      */
     void runFor(int seconds) throws InterruptedException {
-        while (clients.size() < CLIENTS) {
+        while (clients.size() < processes.setup().clients()) {
             clients.add(processes.startClient());
         }
         awaitProgress();
-        conditionPoller.await("a split of the hot account's range", () -> Books.splits(ledgerMonitor.ranges()) > 0);
+        conditionPoller.await("a split of the hot account's range (on a slow machine, lower --rate)", () -> Books.splits(ledgerMonitor.ranges()) > 0);
         printEvent("the range of the hot account has split automatically");
         do {
             killAndRestart();
@@ -60,9 +59,9 @@ final class LedgerScenario {
         conditionPoller.await(
                 "a transfer of " + client, () -> processes.tally(client).open() > 0);
         long open = processes.kill(client);
-        processes.kill(Processes.host(leader));
+        processes.kill(processes.host(leader));
         printEvent("kill -9 " + client + ", with " + open + " of its transfers in flight");
-        printEvent("kill -9 " + Processes.host(leader) + ", which led the hot account's range");
+        printEvent("kill -9 " + processes.host(leader) + ", which led the hot account's range");
         awaitProgress();
 
         String host = processes.startHost(leader);

@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 /** Signals that a check failed or that the ledger cannot continue. The message is shown to the user. */
 final class LedgerFailure extends RuntimeException {

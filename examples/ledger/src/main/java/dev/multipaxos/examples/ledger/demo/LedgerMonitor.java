@@ -1,7 +1,7 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.examples.ledger.demo.Tally.Step;
 import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.RangesException;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs three periodic tasks. The first sums the accounts in a view (a consistent snapshot of all ranges), the second
- * polls the status of the ranges, and the third prints a line every second. Each task has its own thread, so that the
+ * polls the status of the ranges, and the third prints a line of progress. Each task has its own thread, so that the
  * output continues while a range has no leader. Thread-safe.
  */
 final class LedgerMonitor implements AutoCloseable {
@@ -48,7 +48,8 @@ final class LedgerMonitor implements AutoCloseable {
         startNanos = System.nanoTime();
         threads.scheduleWithFixedDelay(() -> attempt(this::addUp), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
         threads.scheduleWithFixedDelay(() -> attempt(this::pollRanges), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-        threads.scheduleAtFixedRate(() -> attempt(this::print), 1, 1, TimeUnit.SECONDS);
+        int seconds = processes.setup().isOnDisk() ? 5 : 1;
+        threads.scheduleAtFixedRate(() -> attempt(this::print), seconds, seconds, TimeUnit.SECONDS);
     }
 
     private void attempt(Runnable step) {
@@ -81,12 +82,22 @@ final class LedgerMonitor implements AutoCloseable {
         Books.Total total = unprinted.getAndSet(null);
         out.printf(
                 Locale.ROOT,
-                "%3d s  %3d transfers  total %9s  %s%n",
+                "%3d s  %,5d transfers  total %9s  %s%n",
                 seconds(),
                 transfers - printedTransfers,
                 total == null ? "(waits)" : total,
-                leaders(ranges));
+                processes.setup().isOnDisk() ? sizes(ranges) : leaders(ranges));
         printedTransfers = transfers;
+    }
+
+    private static String sizes(List<RangeStatus> all) {
+        return String.format(
+                Locale.ROOT,
+                "%s in %d ranges, %d splitting, the largest has %s",
+                Sizes.format(all.stream().mapToLong(RangeStatus::bytes).sum()),
+                all.size(),
+                all.stream().filter(RangeStatus::transferring).count(),
+                Sizes.format(all.stream().mapToLong(RangeStatus::bytes).max().orElse(0)));
     }
 
     private static String leaders(List<RangeStatus> all) {

@@ -1,13 +1,17 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Bytes;
+import dev.multipaxos.ranges.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -65,11 +69,49 @@ class LedgerTest {
     }
 
     @Test
+    void a_declined_transfer_must_not_be_applied_and_its_duration_counts() {
+        Tally tally = tally("BEGUN a", "DECLINED a 70", "BEGUN a", "ACKNOWLEDGED a 5");
+        assertThat(tally.open()).isZero();
+        assertThat(tally.differences(Map.of("a", 2L))).hasSize(1);
+        assertThat(tally.takeLongestMillis()).isEqualTo(70);
+        assertThat(tally.takeLongestMillis()).isZero();
+    }
+
+    @Test
+    void a_missing_or_changed_document_is_detected() {
+        List<Table.Entry<String, Bytes>> found = Documents.content(7);
+        Documents.compare(7, found);
+        assertThatThrownBy(() -> Documents.compare(7, found.subList(0, 31))).hasMessageContaining("31 documents");
+        found.set(31, new Table.Entry<>(found.get(31).key(), found.get(30).value()));
+        assertThatThrownBy(() -> Documents.compare(7, found)).hasMessageContaining("differs");
+    }
+
+    @Test
+    void a_backup_that_is_stale_or_has_a_wrong_total_is_detected() {
+        Map<String, Long> five = Map.of("a", 5L);
+        Map<String, Long> six = Map.of("a", 6L);
+        Books.Closing right = new Books.Closing(new Books.Total(1_000, 1_000_000, 0), five);
+        Books.Closing wrong = new Books.Closing(new Books.Total(1_000, 999_999, 0), five);
+        assertThat(DiskScenario.checkRestored(right, five, six)).isEmpty();
+        assertThat(DiskScenario.checkRestored(right, six, six)).hasSize(1);
+        assertThat(DiskScenario.checkRestored(wrong, five, six)).hasSize(1);
+    }
+
+    @Test
+    void a_size_that_does_not_fit_on_the_disk_is_refused(@TempDir Path directory) {
+        assertThat(output(2, "--size", "9999999GiB", "--dir", directory.toString())).contains("of free disk space");
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
     void invalid_arguments_are_reported(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
         assertThat(output(0, "--help")).contains("--seconds", "Exit codes");
         assertThat(output(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");
         assertThat(output(2, "--seconds", "soon")).contains("'soon' is not an int");
+        assertThat(output(2, "--size", "4")).contains("'4' is not a size");
+        assertThat(output(2, "--size", "4GiB", "--seconds", "5")).startsWith("--seconds cannot be combined");
+        assertThat(output(2, "--rate", "0")).startsWith("--rate 0 must be at least 10");
         assertThat(output(2, "--dir", file.toString())).startsWith("cannot create a directory in " + file);
     }
 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.examples.kv.CommandFailed;
 import dev.multipaxos.examples.kv.demo.DataDirectory;
@@ -9,8 +9,10 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -20,8 +22,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Runs money transfers on five hosts and checks that the accounts stay correct. During the run, key ranges split and
- * processes are killed.
+ * Runs money transfers on several hosts and checks that the accounts stay correct. During the run, key ranges split
+ * and processes are killed.
  */
 @Command(
         name = "ledger",
@@ -41,6 +43,22 @@ public final class Ledger implements Callable<Integer> {
             description = "The minimum time that the clients run (default: ${DEFAULT-VALUE}). They continue until"
                     + " a range has split and the killed processes have been restarted.")
     private int seconds;
+
+    @Option(
+            names = "--size",
+            paramLabel = "SIZE",
+            converter = Sizes.class,
+            description = "Run three hosts with heaps of 512 MiB and ranges on disk instead. While transfers run, fill"
+                    + " them with this much data (such as 4GiB), kill and restart all of them, and take a backup."
+                    + " Then restore the backup onto one host and verify all data.")
+    private long dataBytes;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "The maximum number of transfers per second (default: 2000, or 100 with --size). Without"
+                    + " --size, a range splits when its requests exceed a fifth of this rate.")
+    private @Nullable Integer rate;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Where the hosts keep their data (default: target).")
     private @Nullable Path dir;
@@ -62,27 +80,56 @@ public final class Ledger implements Callable<Integer> {
         if (seconds < 1) {
             throw new ParameterException(spec.commandLine(), "--seconds " + seconds + " must be at least 1");
         }
+        Setup setup = setup();
         PrintWriter out = spec.commandLine().getOut();
         Path directory = makeDirectory();
-        Processes processes = new Processes(directory);
-        Thread cleaner = new Thread(() -> clean(processes, directory), "ledger-cleaner");
+        if (setup.isOnDisk()) {
+            checkDiskSpace(directory);
+        }
+        Processes processes = new Processes(directory, setup, "host-");
+        Processes restored = new Processes(directory, new Setup(1, setup.rate(), dataBytes), "restored-");
+        Thread cleaner = new Thread(() -> clean(directory, processes, restored), "ledger-cleaner");
         Runtime.getRuntime().addShutdownHook(cleaner); // Clean up on Ctrl-C.
         List<String> wrong;
-        try (processes) {
-            wrong = run(processes, directory, out);
+        try (processes; restored) {
+            wrong = run(processes, restored, directory, out);
         } catch (LedgerFailure e) {
             wrong = List.of(String.valueOf(e.getMessage()));
         } finally {
             removeCleaner(cleaner);
         }
         if (wrong.isEmpty()) {
-            clean(processes, directory);
+            clean(directory);
             out.println("OK");
             return 0;
         }
         wrong.forEach(what -> out.println("WRONG: " + what));
         out.println("FAILED: the data and logs are in " + directory);
         return 1;
+    }
+
+    private Setup setup() {
+        if (rate != null && rate < 10) {
+            throw new ParameterException(spec.commandLine(), "--rate " + rate + " must be at least 10");
+        }
+        if (dataBytes == 0) {
+            return new Setup(5, rate == null ? 2_000 : rate, 0);
+        }
+        if (spec.commandLine().getParseResult().hasMatchedOption("--seconds")) {
+            throw new ParameterException(spec.commandLine(), "--seconds cannot be combined with --size, which determines the duration");
+        }
+        return new Setup(3, rate == null ? 100 : rate, dataBytes);
+    }
+
+    private void checkDiskSpace(Path directory) {
+        long free = directory.toFile().getUsableSpace();
+        long required = DiskScenario.requiredDiskBytes(dataBytes);
+        if (free < required) {
+            clean(directory);
+            throw new ParameterException(spec.commandLine(), "--size " + Sizes.format(dataBytes) + " needs " + Sizes.format(required)
+                    + " of free disk space, but " + directory.getParent() + " has " + Sizes.format(free)
+                    + ": lower --size, or choose another disk with --dir");
+        }
     }
 
     private Path makeDirectory() {
@@ -93,11 +140,9 @@ public final class Ledger implements Callable<Integer> {
         }
     }
 
-    private List<String> run(Processes processes, Path directory, PrintWriter out) throws InterruptedException {
-        for (int id = 1; id <= Processes.HOSTS; id++) {
-            processes.startHost(id);
-        }
-        out.printf("Five hosts on %s; their data is in %s%n", String.join(", ", processes.addresses()), directory);
+    private List<String> run(Processes processes, Processes restored, Path directory, PrintWriter out) throws InterruptedException {
+        processes.startHosts();
+        out.printf("Hosts on %s; their data is in %s%n", String.join(", ", processes.addresses()), directory);
         try (Ranges client = Ranges.connect(processes.addresses().toArray(String[]::new));
                 RangesPage page = RangesPage.of(client, "0")) {
             out.println("Watch the ranges at " + page.address());
@@ -112,6 +157,10 @@ public final class Ledger implements Callable<Integer> {
                     books.open();
                     return true;
                 });
+                if (processes.setup().isOnDisk()) {
+                    ledgerMonitor.start();
+                    return new DiskScenario(processes, restored, client, ledgerMonitor, directory, out).run();
+                }
                 out.println("Each line shows the total balance, read from a view, and then the leader of"
                         + " each range in key order; [ ] marks the hot account's range, and * marks a"
                         + " range that is splitting");
@@ -120,7 +169,10 @@ public final class Ledger implements Callable<Integer> {
             }
             ledgerMonitor.check();
             out.println("all " + ledgerMonitor.views() + " views showed the correct total");
-            return new Audit(client, conditionPoller, out).run(books, processes.tally());
+            Audit audit = new Audit(client, conditionPoller, out);
+            List<String> wrong = new ArrayList<>(audit.run(books, processes.tally()));
+            wrong.addAll(audit.checkSplit());
+            return wrong;
         }
     }
 
@@ -136,8 +188,8 @@ public final class Ledger implements Callable<Integer> {
         }
     }
 
-    private void clean(Processes processes, Path directory) {
-        processes.close();
+    private void clean(Path directory, Processes... clusters) {
+        Stream.of(clusters).forEach(Processes::close);
         try {
             if (Files.exists(directory)) {
                 DataDirectory.delete(directory);

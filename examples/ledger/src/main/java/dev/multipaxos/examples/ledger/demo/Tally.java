@@ -1,4 +1,4 @@
-package dev.multipaxos.examples.ledger;
+package dev.multipaxos.examples.ledger.demo;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -20,13 +20,15 @@ final class Tally {
     enum Step {
         BEGUN,
         ACKNOWLEDGED,
+        DECLINED,
         FAILED,
         UNKNOWN
     }
 
-    private static final Pattern LINE = Pattern.compile("(BEGUN|ACKNOWLEDGED|FAILED|UNKNOWN) (\\S+)");
+    private static final Pattern LINE = Pattern.compile("(BEGUN|ACKNOWLEDGED|DECLINED|FAILED|UNKNOWN) (\\S+)(?: (\\d+))?");
 
     private final Map<String, Map<Step, Long>> tellers = new TreeMap<>();
+    private long longestMillis;
 
     /** Parses a line of a client's output. Lines that are not a teller's report, such as log messages, are ignored. */
     synchronized void add(String line) {
@@ -34,7 +36,17 @@ final class Tally {
         if (said.matches()) {
             tellers.computeIfAbsent(said.group(2), teller -> new EnumMap<>(Step.class))
                     .merge(Step.valueOf(said.group(1)), 1L, Long::sum);
+            if (said.group(3) != null) {
+                longestMillis = Math.max(longestMillis, Long.parseLong(said.group(3)));
+            }
         }
+    }
+
+    /** {@return the duration of the longest transfer that has ended, with any outcome, since the last call} */
+    synchronized long takeLongestMillis() {
+        long longest = longestMillis;
+        longestMillis = 0;
+        return longest;
     }
 
     synchronized long count(Step step) {
@@ -43,9 +55,16 @@ final class Tally {
                 .sum();
     }
 
+    /** {@return the number of acknowledged transfers of each teller} */
+    synchronized Map<String, Long> acknowledged() {
+        Map<String, Long> counts = new TreeMap<>();
+        tellers.keySet().forEach(teller -> counts.put(teller, count(teller, Step.ACKNOWLEDGED)));
+        return counts;
+    }
+
     /** {@return the number of transfers in flight} */
     synchronized long open() {
-        return count(Step.BEGUN) - count(Step.ACKNOWLEDGED) - count(Step.FAILED) - count(Step.UNKNOWN);
+        return count(Step.BEGUN) - count(Step.ACKNOWLEDGED) - count(Step.DECLINED) - count(Step.FAILED) - count(Step.UNKNOWN);
     }
 
     private long count(String teller, Step step) {
@@ -62,7 +81,7 @@ final class Tally {
         List<String> differences = new ArrayList<>();
         for (String teller : all) {
             long least = count(teller, Step.ACKNOWLEDGED);
-            long most = count(teller, Step.BEGUN) - count(teller, Step.FAILED);
+            long most = count(teller, Step.BEGUN) - count(teller, Step.DECLINED) - count(teller, Step.FAILED);
             long counted = counters.getOrDefault(teller, 0L);
             if (counted < least || counted > most) {
                 differences.add("teller " + teller + " has " + counted + " transfers in the books, but " + least

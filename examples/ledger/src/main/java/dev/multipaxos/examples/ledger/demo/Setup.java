@@ -1,0 +1,42 @@
+package dev.multipaxos.examples.ledger.demo;
+
+import java.util.List;
+
+/**
+ * The settings of a cluster and its clients.
+ *
+ * @param hosts the number of hosts
+ * @param rate the maximum number of transfers per second, of all clients together
+ * @param dataBytes the size of the documents that the hosts will keep on disk, or 0 for ranges in the heap
+ */
+record Setup(int hosts, int rate, long dataBytes) {
+
+    boolean isOnDisk() {
+        return dataBytes > 0;
+    }
+
+    int clients() {
+        return isOnDisk() ? 1 : 2;
+    }
+
+    /** {@return a load far below the capacity of a range, so that a few splits happen within seconds} */
+    int splitCallsPerSecond() {
+        return Math.max(25, rate / 5);
+    }
+
+    /** {@return the library's default size, or less if the data would fill too few ranges} */
+    long splitBytes() {
+        return Math.min(64 << 20, dataBytes * 3 / 4);
+    }
+
+    List<String> javaOptions() {
+        return List.of(
+                isOnDisk() ? "-Xmx512m" : "-Xmx256m",
+                "-XX:+UseSerialGC",
+                // The optimizing compiler costs more than it saves in short-lived JVMs that share a few cores.
+                "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
+                "-XX:-UsePerfData",
+                "--enable-native-access=ALL-UNNAMED",
+                "-Dkv.log=INFO");
+    }
+}
