@@ -20,6 +20,11 @@
     </dependency>
     <dependency>
       <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-rocksdb</artifactId>
+      <version>0.1.0-SNAPSHOT</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-storage</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>

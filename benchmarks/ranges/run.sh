@@ -9,7 +9,7 @@ cd "$(dirname "$0")"
 case "${1:-}" in
     build)
         # Use the install goal, because the install phase would build Javadoc first.
-        (cd ../.. && mvn -q -B -Dmaven.test.skip -Djacoco.skip -pl paxos-sql,paxos-ranges -am package install:install)
+        (cd ../.. && mvn -q -B -Dmaven.test.skip -Djacoco.skip -pl paxos-sql,:paxos-rocksdb -am package install:install)
         (cd ../peers && mvn -q -B -pl .,core install)
         (cd ../sql && mvn -q -B -Dmaven.test.skip install)
         rm -rf target/lib
@@ -17,7 +17,7 @@ case "${1:-}" in
     compare) shift
         ./run.sh build
         exec ./run.sh --results="target/compare-$(date +%Y-%m-%d-%H%M%S).txt" --rounds=2 --warmup=40 --measure=6 "$@" \
-            paxos-ranges etcd paxos-ranges:ranges=2 ignite galera ;;
+            paxos-ranges etcd paxos-ranges:ranges=2 paxos-ranges:disk=true ignite galera ;;
 esac
 [ -d target/lib ] || { echo "not built yet: ./run.sh build" >&2; exit 2; }
 disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)

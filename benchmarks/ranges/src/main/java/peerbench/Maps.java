@@ -31,13 +31,13 @@ public final class Maps implements Comparison {
 
     @Override
     public String names() {
-        return "paxos-ranges, paxos-ranges:ranges=2, etcd, ignite, galera";
+        return "paxos-ranges, paxos-ranges:ranges=2, paxos-ranges:disk=true, etcd, ignite, galera";
     }
 
     @Override
     public Bank bank(String system, Map<String, String> options, Path folder) {
         return switch (system) {
-            case "paxos-ranges" -> new RangesBank(folder, ranges(options.remove("ranges")));
+            case "paxos-ranges" -> new RangesBank(folder, ranges(options.remove("ranges")), Comparison.flag(options, "disk"));
             case "etcd" -> new EtcdBank(folder);
             case "ignite" -> new IgniteBank(folder);
             case "galera" -> new GaleraBank(folder, Comparison.flag(options, "spread"));
@@ -58,6 +58,10 @@ public final class Maps implements Comparison {
         if (visit.bank instanceof RangesBank bank) {
             warm(visit, warmUpSeconds);
             steps(visit, "");
+            bank.isOneCommand = true;
+            warm(visit, warmUpSeconds / 3);
+            steps(visit, "+add");
+            bank.isOneCommand = false;
             bank.checkRanges();
             puts(visit, bank);
             views(visit, bank);

@@ -11,6 +11,7 @@ import java.util.Map;
 final class MapsTable {
     private static final String ONE = "paxos-ranges";
     private static final String TWO = "paxos-ranges:ranges=2";
+    private static final String DISK = "paxos-ranges:disk=true";
 
     private MapsTable() {}
 
@@ -22,6 +23,11 @@ final class MapsTable {
         for (String clients :
                 rates.stream().map(row -> row.get("clients")).distinct().toList()) {
             ratio(rates, clients, "transfersps", ONE, "etcd", out);
+            for (String ours : List.of(ONE + "+add", TWO, TWO + "+add")) {
+                ratio(rates, clients, "transfersps", ours, "etcd", out);
+            }
+            ratio(rates, clients, "transfersps", DISK, ONE, out);
+            ratio(rates, clients, "transfersps", DISK + "+add", ONE + "+add", out);
             ratio(rates, clients, "transfersps", ONE, "galera", out);
             ratio(rates, clients, "transfersps", TWO, "ignite+optimistic", out);
             ratio(rates, clients, "transfersps", TWO, "ignite+pessimistic", out);
@@ -33,13 +39,13 @@ final class MapsTable {
         List<Map<String, String>> splits =
                 rows.stream().filter(row -> row.containsKey("splitms")).toList();
         if (!splits.isEmpty()) {
-            out.println("\n| split in round | range MB | took ms | failed calls | ms watched during, before"
+            out.println("\n| split, round | range MB | took ms | failed calls | ms watched during, before"
                     + " | longest call during, ms | longest call before, ms |\n|---|---|---|---|---|---|---|");
         }
         for (Map<String, String> row : splits) {
             out.printf(
                     "| %s | %s | %s | %s | %s, %s | %s | %s |%n",
-                    row.get("round"),
+                    row.get("variant") + ", " + row.get("round"),
                     row.get("rangemb"),
                     row.get("splitms"),
                     row.get("failed"),

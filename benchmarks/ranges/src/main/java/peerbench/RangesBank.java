@@ -1,5 +1,6 @@
 package peerbench;
 
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.Codec;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.RangesException;
@@ -22,7 +23,13 @@ final class RangesBank implements Bank {
     private Table<Long, Long> notes;
     private long border;
 
-    RangesBank(Path folder, int ranges) {
+    /** Whether a transfer uses require and add instead of reads and writes. */
+    volatile boolean isOneCommand;
+
+    private final boolean isOnDisk;
+
+    RangesBank(Path folder, int ranges, boolean isOnDisk) {
+        this.isOnDisk = isOnDisk;
         this.folder = folder;
         this.ranges = ranges;
     }
@@ -31,7 +38,8 @@ final class RangesBank implements Bank {
     public void open(int accounts, long balance, int clients) throws Exception {
         List<String> founders = List.of(PaxosSqlBank.founders());
         for (int id = 1; id <= founders.size(); id++) {
-            List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
+            List<String> words = 
+                    new ArrayList<>(List.of(folder.toString(), Integer.toString(id), Boolean.toString(isOnDisk)));
             words.addAll(founders);
             nodes.add(Server.java(folder, List.of(Maps.HEAP), RangesNode.class, words));
         }
@@ -67,6 +75,12 @@ final class RangesBank implements Bank {
             try {
                 boolean paid = client.transact(tx -> {
                     runs[0]++;
+                    if (isOneCommand) {
+                        tx.require(balances, (long) from, amount);
+                        tx.add(balances, (long) from, -amount);
+                        tx.add(balances, (long) to, amount);
+                        return true;
+                    }
                     long payer = tx.get(balances, (long) from).orElseThrow();
                     long payee = tx.get(balances, (long) to).orElseThrow();
                     if (payer < amount) {
@@ -77,6 +91,8 @@ final class RangesBank implements Bank {
                     return true;
                 });
                 return new Outcome(paid, runs[0] - 1);
+            } catch (CheckFailedException e) {
+                return new Outcome(false, runs[0] - 1);
             } catch (RangesException.Conflict e) {
                 // The client stops retrying at its deadline, but the benchmark retries until the transfer succeeds.
             }

@@ -1,5 +1,6 @@
 package peerbench;
 
+import dev.multipaxos.rocksdb.RocksRangeStore;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.RangeServer;
@@ -23,13 +24,14 @@ final class RangesNode {
         PaxosHost.Builder host = PaxosHost.builder()
                 .storage(FileStorage.at(Path.of(words[0], "host" + id)))
                 .transport(NettyTransport.tcp())
-                .member(id, Membership.of(Arrays.copyOfRange(words, 2, words.length)));
+                .member(id, Membership.of(Arrays.copyOfRange(words, 3, words.length)));
         // The benchmark compares fixed numbers of ranges, so the thresholds are set high enough to prevent automatic
         // splits.
-        try (RangeServer server = RangeServer.on(host)
-                .splitBytes(1L << 30)
-                .splitLoad(1_000_000, Duration.ofHours(1))
-                .start()) {
+        RangeServer.Builder builder = RangeServer.on(host).splitBytes(1L << 30).splitLoad(1_000_000, Duration.ofHours(1));
+        if (Boolean.parseBoolean(words[2])) {
+            builder.store(RocksRangeStore.at(Path.of(words[0], "store" + id)));
+        }
+        try (RangeServer server = builder.start()) {
             System.out.println("@started=true");
             System.in.transferTo(OutputStream.nullOutputStream());
         }

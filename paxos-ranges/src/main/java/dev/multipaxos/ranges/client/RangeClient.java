@@ -42,7 +42,11 @@ public final class RangeClient {
         this.transactionResolver = new TransactionResolver(caller);
     }
 
-    public ClientTransaction transaction() {
+    public Caller caller() {
+ return caller;
+}
+
+public ClientTransaction transaction() {
         return new ClientTransaction(this);
     }
 

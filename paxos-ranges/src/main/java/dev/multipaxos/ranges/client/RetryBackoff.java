@@ -59,8 +59,8 @@ public final class RetryBackoff {
     }
 
     /**
-     * Pauses while keys move to another range. The pause is a small share of the time waited so far, so that the operation
-     * continues soon after the move has ended.
+     * Pauses while keys move to another range. The pause is a small share of the time waited so far, so that the
+     * operation continues soon after the move has ended.
      */
     CompletableFuture<Void> pauseForMove() {
         pauses++;

@@ -26,8 +26,8 @@ final class Time {
     private static final Logger LOG = LoggerFactory.getLogger(Time.class);
 
     /**
-     * With correct clocks, a timestamp is ahead of real time by at most twice the largest error bound plus a round trip.
-     * A timestamp that is further ahead proves that some clock is or was wrong.
+     * With correct clocks, a timestamp is ahead of real time by at most twice the largest error bound plus a round
+     * trip. A timestamp that is further ahead proves that some clock is or was wrong.
      */
     private static final long LEAD_MICROS_MAX = 6_000_000;
 
@@ -86,8 +86,8 @@ final class Time {
     }
 
     /**
-     * Queries the directory if no view has done so recently, because its response reports range clocks that are ahead. A
-     * directory that is unavailable causes only a short delay.
+     * Queries the directory if no view has done so recently, because its response reports range clocks that are ahead.
+     * A directory that is unavailable causes only a short delay.
      */
     CompletableFuture<?> refreshForView() {
         if (groups.nanoTime() - refreshedNanos < HYBRID_NANOS) {

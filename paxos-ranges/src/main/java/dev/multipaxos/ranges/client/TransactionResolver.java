@@ -49,8 +49,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * With bounded clocks, a coordinator whose clock is far ahead stands still until real time catches up. This method then
-     * advances that clock in small steps, slightly slower than real time, so that the transaction still expires.
+     * With bounded clocks, a coordinator whose clock is far ahead stands still until real time catches up. This method
+     * then advances that clock in small steps, slightly slower than real time, so that the transaction still expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
         Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);

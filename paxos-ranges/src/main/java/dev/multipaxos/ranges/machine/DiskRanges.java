@@ -141,8 +141,8 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     /**
-     * {@return whether a replica with a cache of this size must free it now} A quarter of the budget is divided equally,
-     * so that a large replica cannot keep a small one from caching.
+     * {@return whether a replica with a cache of this size must free it now} A quarter of the budget is divided
+     * equally, so that a large replica cannot keep a small one from caching.
      */
     boolean mustEvict(long ownBytes) {
         return cachedBytes.get() > cacheBytes / 4 * 3 && ownBytes > cacheBytes / 4 / Math.max(1, open.size());

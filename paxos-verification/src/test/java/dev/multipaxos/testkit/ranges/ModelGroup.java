@@ -52,7 +52,9 @@ final class ModelGroup {
         return log.size();
     }
 
-    /** Applies a command. As in a real group, log time follows a clock that is ahead, and slows down if it is behind. */
+    /**
+     * Applies a command. As in a real group, log time follows a clock that is ahead, and slows down if it is behind.
+     */
     Answer apply(long nanos, long jumpMicros, Request command) {
         logMicros = Math.max(
                 World.EPOCH + skewMicros + jumpMicros + nanos / 1_000, logMicros + (nanos - stampedNanos) * 9 / 10_000);

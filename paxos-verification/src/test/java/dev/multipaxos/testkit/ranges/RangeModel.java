@@ -92,7 +92,9 @@ final class RangeModel implements World {
     private final boolean hasStores;
     private final Groups network;
 
-    /** The size of the clock jump in this history, or 0. It affects two of three clocks while {@code isJumped} is true. */
+    /**
+     * The size of the clock jump in this history, or 0. It affects two of three clocks while {@code isJumped} is true.
+     */
     private final long jumpMicros;
 
     private boolean isJumped;

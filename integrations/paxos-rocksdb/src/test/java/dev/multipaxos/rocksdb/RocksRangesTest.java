@@ -1,0 +1,112 @@
+package dev.multipaxos.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.ranges.Ranges;
+import org.junit.jupiter.api.AfterEach;
+import dev.multipaxos.Codec;
+import java.time.Duration;
+import dev.multipaxos.storage.FileStorage;
+import java.util.List;
+import java.util.Map;
+import dev.multipaxos.Membership;
+import dev.multipaxos.transport.netty.NettyTransport;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.Retention;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import java.util.TreeMap;
+import static org.awaitility.Awaitility.await;
+import dev.multipaxos.fixtures.Ports;
+
+/** Runs three range servers, with and without a {@link RocksRangeStore}. */
+@Timeout(600)
+class RocksRangesTest {
+
+    private static final Duration LONG = Duration.ofSeconds(120);
+    private static final int ROWS_AT_ONCE = 50;
+
+    @TempDir
+    private Path directory;
+
+    private final List<String> addresses = Ports.freeAddresses(3);
+    private final Map<Integer, RangeServer> servers = new TreeMap<>();
+    private final Ranges client = Ranges.builder().servers(addresses.toArray(String[]::new)).deadline(LONG).start();
+    private final dev.multipaxos.ranges.Table<Long, String> table = client.table("rows", Codec.int64(), Codec.utf8());
+    private final Map<Long, String> expected = new TreeMap<>();
+    private final SplittableRandom random = new SplittableRandom(1);
+
+    @AfterEach
+    void stop() {
+        client.close();
+        servers.values().forEach(RangeServer::close);
+    }
+
+    private void start(int id, @Nullable String store) {
+        RangeServer.Builder server = RangeServer.on(PaxosHost.builder()
+                        .member(id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2)))
+                        .storage(FileStorage.at(directory.resolve("host-" + id)).withSegmentBytes(4 << 20))
+                        .transport(NettyTransport.tcp())
+                        .retention(Retention.defaults().withSnapshotEveryBytes(1 << 20).withKeepBytes(0)))
+                .splitBytes(8 << 20);
+        if (store != null) {
+            server.store(RocksRangeStore.at(directory.resolve(store))).heapBytes(1 << 20);
+        }
+        servers.put(id, server.start());
+    }
+
+    private void write(int transactions) {
+        for (int i = 0; i < transactions; i++) {
+            Map<Long, String> rows = new TreeMap<>();
+            random.longs(ROWS_AT_ONCE, 0, 2_000).forEach(key -> rows.put(key, (random.nextInt() + " ").repeat(400)));
+            client.transact(tx -> {
+                rows.forEach((key, value) -> tx.put(table, key, value));
+                return true;
+            });
+            expected.putAll(rows);
+        }
+    }
+
+    /** Waits until any one server can be stopped, and compares all data. */
+    private void awaitCaughtUp() {
+        await().atMost(LONG).untilAsserted(() -> assertThat(servers.values()).allSatisfy(server -> {
+            assertThat(server.host().status().stopped()).isZero();
+            assertThat(server.host().checkStopSafety(LONG).join().isSafe()).isTrue();
+        }));
+        Map<Long, String> found = new TreeMap<>();
+        client.view(view -> view.scan(table).toList()).forEach(row -> found.put(row.key(), row.value()));
+        assertThat(found.keySet()).isEqualTo(expected.keySet());
+        assertThat(expected.keySet()).allMatch(key -> expected.get(key).equals(found.get(key)));
+    }
+
+    @Test
+    void a_cluster_migrates_host_by_host_and_then_recovers_from_restarts_and_lost_stores() {
+        List<Integer> ids = List.of(1, 2, 3);
+        ids.forEach(id -> start(id, null));
+        write(25);
+        for (int id : ids) {
+            awaitCaughtUp();
+            servers.remove(id).close();
+            write(15);
+            start(id, "store-" + id);
+        }
+        await().atMost(LONG).until(() -> client.status().size() > 1);
+        awaitCaughtUp();
+
+        ids.forEach(id -> servers.remove(id).close());
+        assertThatThrownBy(() -> start(1, "store-2")).hasMessageContaining("belongs to another data directory");
+        ids.forEach(id -> start(id, "store-" + id));
+        for (int id : ids) { // In the end, every row has been fetched from another server's store.
+            awaitCaughtUp();
+            servers.remove(id).close();
+            start(id, "empty-" + id);
+            write(1);
+        }
+        awaitCaughtUp();
+    }
+}

@@ -1,0 +1,79 @@
+package dev.multipaxos.ranges.machine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import dev.multipaxos.ranges.proto.RangesProto.Pin;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Prepare;
+import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.Reservation;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.wire.Messages;
+import java.util.stream.IntStream;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import static dev.multipaxos.ranges.machine.LocalRange.bytes;
+import static dev.multipaxos.ranges.machine.LocalRange.keys;
+import static dev.multipaxos.ranges.machine.LocalRange.writing;
+
+class ClaimsTest {
+
+    private final LocalRange range = new LocalRange(GroupNames.FIRST);
+
+    private Answer claim(Claim.Builder claim) {
+        return range.apply(Request.newBuilder().setFormat(Messages.FORMAT_2).setClaim(claim));
+    }
+
+    private int reserve(long id, long since) {
+        return claim(Claim.newBuilder().setId(id).setReservation(Reservation.newBuilder().setSince(since).addReads(keys("a", "c")).addWrites(bytes("x")))).getAhead();
+    }
+
+    private Status commit(String key, long reservation) {
+        return range.apply(Request.newBuilder().setCommit(writing(key, "1").setReservation(reservation))).getStatus();
+    }
+
+    @Test
+    void transactions_commit_in_the_order_of_their_reservations() {
+        assertThat(List.of(reserve(1, 20), reserve(2, 30), reserve(3, 10))).containsExactly(0, 1, 0);
+
+        assertThat(List.of(commit("b", 0), commit("x", 1), commit("x", 2))).containsOnly(Status.HELD);
+        assertThat(List.of(commit("c", 0), commit("x", 3), commit("x", 1), commit("x", 2), commit("b", 0))).containsOnly(Status.OK);
+    }
+
+    @Test
+    void a_reserved_write_blocks_read_locks_but_no_reads() {
+        reserve(1, 1);
+        Part.Builder reader = writing("z", "1").addReads(Relied.newBuilder().setKeys(keys("w", "y")));
+
+        assertThat(range.apply(Request.newBuilder().setPrepare(Prepare.newBuilder().setPart(reader))).getStatus()).isEqualTo(Status.HELD);
+        assertThat(range.apply(Request.newBuilder().setCommit(reader)).getStatus()).isEqualTo(Status.OK);
+    }
+
+    @Test
+    void a_pin_keeps_old_versions_until_they_exceed_its_size() {
+        long pinned = range.put("a", "1");
+        claim(Claim.newBuilder().setPin(Pin.newBuilder().setBytes(1_000)));
+        range.put("a", "x".repeat(1_000));
+        IntStream.range(0, 20).forEach(step -> range.pass(5));
+        assertThat(range.value("a", pinned)).isEqualTo("1");
+
+        range.put("a", "3");
+
+        assertThat(range.read("a", pinned).getStatus()).isEqualTo(Status.FORGOTTEN);
+    }
+
+    @Test
+    void a_clock_jump_does_not_expire_old_versions() {
+        long first = range.put("a", "1");
+        range.apply(Request.newBuilder().setFormat(Messages.FORMAT_2).setCommit(writing("a", "2")));
+
+        range.pass(300);
+        assertThat(range.value("a", first)).isEqualTo("1");
+
+        IntStream.range(0, 13).forEach(step -> range.pass(5));
+        assertThat(range.read("a", first).getStatus()).isEqualTo(Status.FORGOTTEN);
+    }
+}
