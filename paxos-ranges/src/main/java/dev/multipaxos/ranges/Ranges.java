@@ -3,6 +3,7 @@ package dev.multipaxos.ranges;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.backup.BackupWriter;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.ClientTransaction;
 import dev.multipaxos.ranges.client.RangeAdmin;
@@ -10,6 +11,9 @@ import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.SnapshotRead;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.Tls;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -44,13 +48,13 @@ public final class Ranges implements AutoCloseable {
     /** The maximum size of an encoded value, in bytes. */
     public static final int VALUE_BYTES_MAX = 256 << 10;
 
-    private static final Duration BORDER_DEADLINE = Duration.ofMinutes(5);
+    static final Duration BORDER_DEADLINE = Duration.ofMinutes(5);
     private static final long CLOSE_MILLIS = 500;
 
     private final HostGroups groups;
-    private final RangeAdmin rangeAdmin;
     private final ThreadLocal<Boolean> isInTransaction = ThreadLocal.withInitial(() -> false);
     final RangeClient client;
+    final RangeAdmin rangeAdmin;
 
     private Ranges(HostGroups groups, Caller caller) {
         this.groups = groups;
@@ -265,6 +269,51 @@ public final class Ranges implements AutoCloseable {
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
         await(() -> rangeAdmin.merge(border, BORDER_DEADLINE), true);
+    }
+
+    /**
+     * Writes a consistent snapshot of all tables to a file, without blocking writers. The backup contains every write
+     * that was acknowledged before this call, regardless of clock accuracy. The data is streamed, and the file appears
+     * only when it is complete and durable. See {@code docs/guide/backup-ranges.md}.
+     *
+     * @param file the file to create; it is not encrypted
+     * @return the description of the backup
+     * @throws UncheckedIOException if the file already exists or cannot be written
+     * @throws RangesException.TooOld if a range could not keep its overwritten versions until they were read
+     * @throws PaxosException.Unavailable if a range stays unavailable, or a host's version does not support backups
+     * @throws PaxosException.NotExecuted if the cluster has an unfinished restore
+     */
+    public RangesBackup backup(Path file) {
+        checkOutsideTransaction();
+        CallbackFuture.checkMayBlock();
+        try (BackupWriter writer = new BackupWriter(file);
+                BackupTask task = new BackupTask(this)) {
+            task.pin();
+            return task.copyTo(writer);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Verifies a backup and writes it to this cluster, which must be empty but may have any number of hosts. The
+     * boundaries that {@link #split} created are restored too. A restore is not atomic, so applications must not use
+     * the cluster until this method has returned. To continue a failed restore, call it again with the same backup.
+     *
+     * @param file a file that {@link #backup} wrote
+     * @return the description of the backup
+     * @throws UncheckedIOException if the file cannot be read or is damaged; nothing was written
+     * @throws PaxosException.NotExecuted if the cluster has data, or an unfinished restore of another backup
+     * @throws PaxosException.OutcomeUnknown if the restore failed after it had begun to write
+     */
+    public RangesBackup restore(Path file) {
+        checkOutsideTransaction();
+        CallbackFuture.checkMayBlock();
+        try {
+            return new RestoreTask(this, file).run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Starts an asynchronous step and waits for it. Starts nothing if the thread is already interrupted. */

@@ -5,18 +5,22 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the administrative operations that list, split and merge ranges. Thread-safe. */
@@ -65,13 +69,50 @@ public final class RangeAdmin {
      */
     public CompletableFuture<Void> split(ByteString key, Duration deadline) {
         return change(
-                Request.newBuilder().setSplit(border(key)), key, new RetryBackoff(caller.groups, deadline), false);
+                () -> propose(Request.newBuilder().setSplit(border(key))), key, new RetryBackoff(caller.groups, deadline), false);
     }
 
     /** {@return a future that completes when no range starts at the key} */
     public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
         return change(
-                Request.newBuilder().setMerge(border(key)), key, new RetryBackoff(caller.groups, deadline), false);
+                () -> propose(Request.newBuilder().setMerge(border(key))), key, new RetryBackoff(caller.groups, deadline), false);
+    }
+
+    /** Splits like {@link #split}, but on behalf of the key's range, so that an automatic merge may undo the split. */
+    public CompletableFuture<Void> splitMergeable(ByteString key, Duration deadline) {
+        Supplier<CompletableFuture<Answer>> command = () -> query(Request.newBuilder().setLookup(key))
+                .thenApply(page -> border(key).toBuilder().setRange(page.getRoutes(0).getRange()))
+                .thenCompose(border -> propose(Request.newBuilder().setSplit(border)));
+        return change(command, key, new RetryBackoff(caller.groups, deadline), false);
+    }
+
+    /** {@return the transfers in progress, as far as they fit into one response} */
+    CompletableFuture<List<Transfer>> transfers() {
+        return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance())).thenApply(Answer::getTransfersList);
+    }
+
+    /** {@return routes that cover each key exactly once, in key order} */
+    CompletableFuture<List<Route>> routes() {
+        return routes(ByteString.EMPTY, new ArrayList<>());
+    }
+
+    private CompletableFuture<List<Route>> routes(ByteString from, List<Route> found) {
+        return query(Request.newBuilder().setLookup(from)).thenCompose(page -> {
+            if (!page.getRoutes(0).getKeys().getStart().equals(from)) {
+                return routes(); // A merge has removed the boundary between two pages.
+            }
+            found.addAll(page.getRoutesList());
+            ByteString end = Span.of(found.get(found.size() - 1).getKeys()).end();
+            return end.equals(Span.ALL.end()) ? completedFuture(found) : routes(end, found);
+        });
+    }
+
+    private CompletableFuture<Answer> query(Request.Builder query) {
+        return caller.read(GroupNames.DIRECTORY, Groups.Reach.LINEARIZABLE, query);
+    }
+
+    private CompletableFuture<Answer> propose(Request.Builder command) {
+        return caller.propose(GroupNames.DIRECTORY, command);
     }
 
     private static Border border(ByteString key) {
@@ -83,8 +124,8 @@ public final class RangeAdmin {
      * that a transfer is in progress, or reports that the split or merge is done.
      */
     private CompletableFuture<Void> change(
-            Request.Builder command, ByteString key, RetryBackoff retryBackoff, boolean isRecorded) {
-        return caller.propose(GroupNames.DIRECTORY, command)
+            Supplier<CompletableFuture<Answer>> command, ByteString key, RetryBackoff retryBackoff, boolean isRecorded) {
+        return command.get()
                 .exceptionallyCompose(failure -> failedFuture(
                         isRecorded ? outcomeUnknown(key, Futures.cause(failure).getMessage()) : failure))
                 .thenCompose(answer -> {

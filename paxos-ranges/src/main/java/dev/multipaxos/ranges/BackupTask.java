@@ -1,0 +1,116 @@
+package dev.multipaxos.ranges;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.backup.BackupWriter;
+import dev.multipaxos.ranges.client.BackupPins;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Page;
+import dev.multipaxos.ranges.proto.BackupProto.Chunk;
+import dev.multipaxos.ranges.proto.BackupProto.KeyValue;
+import dev.multipaxos.ranges.proto.BackupProto.Section;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.wire.Span;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Copies all keys at one timestamp to a backup file. Owned by the thread that called {@link Ranges#backup}. */
+final class BackupTask implements AutoCloseable {
+
+    /** This many ranges are read at once. Their chunks alternate in the file, which also spreads a restore's writes. */
+    private static final int PARALLEL_RANGES = 4;
+
+    /** Together with the size limit of a page, this keeps a chunk within the limits of a transaction. */
+    static final int CHUNK_KEYS_MAX = 4_000;
+
+    /** How often a backup or restore attempts a step that times out. */
+    static final int ATTEMPTS = 3;
+
+    private record PendingRead(int section, Span keys, CompletableFuture<Page> page) {}
+
+    private final Ranges ranges;
+    private final BackupPins pins;
+    private List<Route> routes = List.of();
+
+    BackupTask(Ranges ranges) {
+        this.ranges = ranges;
+        this.pins = new BackupPins(ranges.client);
+    }
+
+    /** Chooses the timestamp. It stays readable until this task is closed. */
+    void pin() {
+        routes = ranges.await(pins::acquire, false);
+        if (ranges.await(() -> read(Span.of(RestoreTask.MARKER), ATTEMPTS), false).value().isPresent()) {
+            throw new PaxosException.NotExecuted("the cluster has an unfinished restore, so its data is incomplete."
+                    + " Wait for the restore, or repeat it if it has failed");
+        }
+    }
+
+    RangesBackup copyTo(BackupWriter writer) throws IOException {
+        long timestamp = pins.view().timestamp();
+        writer.begin(pins.id(), timestamp, routes.stream().map(BackupTask::section).toList());
+        Iterator<Integer> waiting = sectionsByUrgency();
+        Queue<PendingRead> reads = new ArrayDeque<>();
+        while (waiting.hasNext() || !reads.isEmpty()) {
+            while (waiting.hasNext() && reads.size() < PARALLEL_RANGES) {
+                int section = waiting.next();
+                Span keys = Span.of(routes.get(section).getKeys());
+                reads.add(new PendingRead(section, keys, read(keys, ATTEMPTS)));
+            }
+            PendingRead oldest = reads.remove();
+            Page page = ranges.await(oldest::page, false);
+            Span rest = oldest.keys().from(page.keys().end());
+            if (rest.isEmpty()) {
+                pins.onRead(routes.get(oldest.section()));
+            } else {
+                reads.add(new PendingRead(oldest.section(), rest, read(rest, ATTEMPTS)));
+            }
+            writer.add(Chunk.newBuilder().setSection(oldest.section()).addAllEntries(entries(page)).build());
+        }
+        return RangesBackup.of(timestamp, writer.finish(), routes.size());
+    }
+
+    /** The ranges with the most overwritten bytes come first, because their pins are the most costly to keep. */
+    private Iterator<Integer> sectionsByUrgency() {
+        long[] overwritten = routes.stream().mapToLong(route -> pins.overwrittenBytes(route.getRange())).toArray();
+        return IntStream.range(0, routes.size()).boxed().sorted(Comparator.comparingLong(section -> -overwritten[section])).iterator();
+    }
+
+    private CompletableFuture<Page> read(Span keys, int attempts) {
+        return pins.view().read(keys, CHUNK_KEYS_MAX).exceptionallyCompose(failure -> {
+            Throwable cause = Futures.cause(failure);
+            if (cause instanceof RangesException.TooOld) {
+                return failedFuture(new RangesException.TooOld("the backup failed because the old versions of " + keys
+                        + " were discarded. More data was overwritten than the range can keep, the range was merged,"
+                        + " or this client could not reach it for 60 s. Repeat the backup, if possible under less"
+                        + " write load"));
+            }
+            return attempts > 1 && isTimeout(cause) ? read(keys, attempts - 1) : failedFuture(cause);
+        });
+    }
+
+    static boolean isTimeout(Throwable failure) {
+        return failure instanceof PaxosException.Unavailable || failure instanceof PaxosException.OutcomeUnknown;
+    }
+
+    private static Section section(Route route) {
+        return Section.newBuilder().setStart(route.getKeys().getStart()).setPinned(route.getPinned()).build();
+    }
+
+    static List<KeyValue> entries(Page page) {
+        return page.versions().stream()
+                .map(version -> KeyValue.newBuilder().setKey(version.getKey()).setValue(version.getValue()).build())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        pins.release();
+    }
+}

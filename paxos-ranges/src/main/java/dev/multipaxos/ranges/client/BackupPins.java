@@ -1,0 +1,225 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Pin;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the timestamp of a backup, and keeps it readable with a pin in each range that has unread keys. A lost pin
+ * cannot make a backup wrong, because a range rejects a read for which it lacks versions. Thread-safe.
+ */
+public final class BackupPins {
+
+    private static final long REFRESH_NANOS = 1_000_000_000;
+
+    /** A range releases a pin that has not been renewed for 60 s. */
+    private static final long RENEW_NANOS = 10_000_000_000L;
+
+    private static final Duration FORMAT_WAIT = Duration.ofSeconds(15);
+
+    /** A range, and keys that it has or is about to receive. */
+    private record Owner(int range, Span keys) {}
+
+    /** The last command for a range, which either pins or releases it. */
+    private record Sent(boolean isPin, long nanos, CompletableFuture<?> result) {}
+
+    private final RangeClient client;
+    private final Caller caller;
+    private final RangeAdmin admin;
+    private final long id;
+    private final Map<Integer, Long> overwrittenBytes = new ConcurrentHashMap<>();
+
+    /** 0 until the timestamp is chosen. Until then, each range is pinned at its own clock. */
+    private volatile long timestamp;
+
+    // These fields are guarded by this object's lock.
+    private final Map<Integer, Sent> sent = new TreeMap<>();
+    private final NavigableMap<ByteString, Span> unread = new TreeMap<>(Span.ORDER);
+    private List<Owner> owners = List.of();
+    private CompletableFuture<?> lookup = Futures.done();
+    private boolean isReleased;
+
+    public BackupPins(RangeClient client) {
+        this.client = client;
+        this.caller = client.caller;
+        this.admin = new RangeAdmin(caller);
+        this.id = caller.groups.random();
+    }
+
+    public long id() {
+        return id;
+    }
+
+    /** {@return a view at the backup's timestamp, once {@link #acquire} has completed} */
+    public SnapshotRead view() {
+        return SnapshotRead.at(client, timestamp);
+    }
+
+    /** {@return the size of a range's overwritten versions when its pin was last renewed} */
+    public long overwrittenBytes(int range) {
+        return overwrittenBytes.getOrDefault(range, 0L);
+    }
+
+    /**
+     * Pins all ranges, and then takes the highest clock seen as the timestamp. That clock is at or above every pin and
+     * every commit that was acknowledged before this call, however wrong the hosts' clocks are.
+     *
+     * @return the routes, in key order
+     */
+    public CompletableFuture<List<Route>> acquire() {
+        return awaitFormat2(new RetryBackoff(caller.groups, FORMAT_WAIT))
+                .thenCompose(ready -> client.advanceClock(GroupNames.FIRST)) // The clocks of idle ranges stand still.
+                .thenCompose(advanced -> pinAll(caller.retryBackoff()))
+                .thenCompose(routes -> lookUpOwners()
+                        .thenCompose(found -> Futures.inWindows(rangesWithoutPin(), this::pin))
+                        .thenCompose(pinned -> fixTimestamp(routes))
+                        .thenApply(fixed -> routes));
+    }
+
+    private CompletableFuture<Void> awaitFormat2(RetryBackoff backoff) {
+        return admin.transfers()
+                .thenCompose(answered -> caller.hasFormat2()
+                        ? Futures.done()
+                        : backoff.pause(() -> "not all hosts are known to support backups of ranges. Upgrade and start"
+                                        + " all hosts, or use 'paxos backup' until then")
+                                .thenCompose(paused -> awaitFormat2(backoff)));
+    }
+
+    /** Starts again if a merge has removed a range, because that range's clock has moved to its neighbour. */
+    private CompletableFuture<List<Route>> pinAll(RetryBackoff backoff) {
+        return admin.routes().thenCompose(routes -> Futures.inWindows(routes, route -> pin(route.getRange()))
+                .thenCompose(exists -> exists.contains(false)
+                        ? backoff.pause(() -> "a range in the directory has no group: see Ranges.status()")
+                                .thenCompose(paused -> pinAll(backoff))
+                        : completedFuture(routes)));
+    }
+
+    /** Transfers carry pins, but these ranges may have received their last chunk before the source was pinned. */
+    private synchronized List<Integer> rangesWithoutPin() {
+        return owners.stream().map(Owner::range).distinct().filter(range -> !sent.containsKey(range)).toList();
+    }
+
+    private synchronized CompletableFuture<?> fixTimestamp(List<Route> routes) {
+        timestamp = Math.max(1, caller.seen());
+        routes.forEach(route -> unread.put(route.getKeys().getStart(), Span.of(route.getKeys())));
+        scheduleRefresh();
+        return Futures.inWindows(List.copyOf(sent.keySet()), this::pin);
+    }
+
+    /** Reads the transfers before the routes, so that a transfer that ends in between is not missed. */
+    private CompletableFuture<Void> lookUpOwners() {
+        return admin.transfers().thenCompose(transfers -> admin.routes().thenAccept(routes -> {
+            List<Owner> found = new ArrayList<>();
+            transfers.forEach(transfer -> found.add(new Owner(transfer.getTo(), Span.of(transfer.getKeys()))));
+            routes.forEach(route -> found.add(new Owner(route.getRange(), Span.of(route.getKeys()))));
+            synchronized (this) {
+                owners = found;
+            }
+        }));
+    }
+
+    /** Records that the backup has all keys of one of the routes that {@link #acquire} returned. */
+    public synchronized void onRead(Route route) {
+        unread.remove(route.getKeys().getStart());
+    }
+
+    private void scheduleRefresh() {
+        Futures.logFailure(caller.groups.sleep(REFRESH_NANOS).thenRun(this::refresh));
+    }
+
+    /** Waits for no response, so that an unavailable group cannot make the pins of other ranges expire. */
+    private synchronized void refresh() {
+        if (isReleased) {
+            return;
+        }
+        scheduleRefresh();
+        Map<Integer, Boolean> needed = new TreeMap<>();
+        for (Owner owner : owners) {
+            Map.Entry<ByteString, Span> below = unread.lowerEntry(owner.keys().end());
+            needed.merge(owner.range(), below != null && below.getValue().overlaps(owner.keys()), Boolean::logicalOr);
+        }
+        needed.forEach((range, needsPin) -> {
+            if (isDue(sent.get(range), needsPin)) {
+                Futures.logFailure(needsPin ? pin(range) : unpin(range));
+            }
+        });
+        if (lookup.isDone()) {
+            lookup = lookUpOwners();
+            Futures.logFailure(lookup);
+        }
+    }
+
+    private boolean isDue(@Nullable Sent last, boolean needsPin) {
+        if (last == null || last.isPin() != needsPin || last.result().isCompletedExceptionally()) {
+            return true;
+        }
+        return needsPin && last.result().isDone() && caller.groups.nanoTime() - last.nanos() >= RENEW_NANOS;
+    }
+
+    /** {@return whether the range was pinned; false if it has no group} */
+    private synchronized CompletableFuture<Boolean> pin(int range) {
+        if (isReleased) {
+            return failedFuture(new PaxosException.Unavailable("the backup has ended"));
+        }
+        return send(range, true, () -> caller.describe(range, Groups.Reach.LEADER, Measure.NOTHING)
+                        .thenCompose(described -> described.hasSummary() ? claim(range, described) : completedFuture(described)))
+                .thenApply(answer -> answer.getStatus() == Status.OK);
+    }
+
+    private CompletableFuture<Answer> claim(int range, Answer described) {
+        overwrittenBytes.put(range, described.getSummary().getOverwrittenBytes());
+        Claim.Builder claim = Claim.newBuilder()
+                .setId(id)
+                .setRenewal(caller.groups.random())
+                .setPin(Pin.newBuilder().setTimestamp(timestamp).setBytes(described.getSummary().getPinBytes()));
+        return caller.propose(range, Request.newBuilder().setClaim(claim))
+                .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)));
+    }
+
+    private CompletableFuture<Answer> unpin(int range) {
+        return send(range, false, () -> caller.propose(range, Request.newBuilder().setRelease(id)));
+    }
+
+    /** Sends one command at a time to each range, so that a release cannot overtake a renewal. */
+    private synchronized CompletableFuture<Answer> send(int range, boolean isPin, Supplier<CompletableFuture<Answer>> command) {
+        Sent last = sent.get(range);
+        CompletableFuture<?> previous = last == null ? Futures.done() : last.result();
+        CompletableFuture<Answer> result = previous.handle((answer, failure) -> true).thenCompose(ended -> command.get());
+        sent.put(range, new Sent(isPin, caller.groups.nanoTime(), result));
+        return result;
+    }
+
+    /** Stops the renewals and releases the pins in the background. A pin that cannot be released expires. */
+    public synchronized void release() {
+        isReleased = true;
+        if (!sent.isEmpty()) {
+            client.finishLater(lookUpOwners().handle((found, failure) -> true).thenCompose(ended -> unpinAll()));
+        }
+    }
+
+    private synchronized CompletableFuture<?> unpinAll() {
+        List<Integer> ranges = new ArrayList<>(sent.keySet());
+        ranges.addAll(rangesWithoutPin());
+        return Futures.inWindows(ranges, this::unpin);
+    }
+}
