@@ -46,7 +46,8 @@ final class Audit {
                             + " and %d failed without effect%n%d were in flight when their client was killed,"
                             + " and %d had an unknown outcome; %d of these two kinds were committed%n",
                     tally.count(Step.ACKNOWLEDGED),
-                    tally.count(Step.DECLINED), tally.count(Step.FAILED),
+                    tally.count(Step.DECLINED),
+                    tally.count(Step.FAILED),
                     tally.open(),
                     tally.count(Step.UNKNOWN),
                     counted - tally.count(Step.ACKNOWLEDGED));

@@ -51,7 +51,8 @@ final class BatchWorkers implements AutoCloseable {
                 }
                 synchronized (this) {
                     pending--;
-                    longestMillis = Math.max(longestMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+                    longestMillis =
+                            Math.max(longestMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
                 }
             }
         } catch (InterruptedException | RuntimeException | Error e) {

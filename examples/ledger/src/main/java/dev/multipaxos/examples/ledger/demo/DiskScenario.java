@@ -38,7 +38,8 @@ final class DiskScenario {
     private Processes current;
     private long batches;
 
-    DiskScenario(Processes source, Processes target, Ranges client, LedgerMonitor monitor, Path directory, PrintWriter out) {
+    DiskScenario(
+            Processes source, Processes target, Ranges client, LedgerMonitor monitor, Path directory, PrintWriter out) {
         this.source = source;
         this.target = target;
         this.client = client;
@@ -108,7 +109,10 @@ final class DiskScenario {
         printEvent("writing " + size(batches) + " of incompressible documents while transfers run");
         try (BatchWorkers writers = BatchWorkers.start(0, batches, new Documents(client)::write, out)) {
             awaitBatches(writers, batches, "written");
-            poller.await("a split of the documents", () -> monitor.ranges().stream().anyMatch(range -> range.start().startsWith("documents/")));
+            poller.await(
+                    "a split of the documents",
+                    () -> monitor.ranges().stream()
+                            .anyMatch(range -> range.start().startsWith("documents/")));
             phases.end("fill", writers.longestMillis());
         }
     }
@@ -226,7 +230,8 @@ final class DiskScenario {
 
     private void printSize(Ranges ranges) throws InterruptedException {
         peaks.sample(current);
-        int count = poller.get("the status of the ranges", () -> Optional.of(ranges.status().size()));
+        int count = poller.get(
+                "the status of the ranges", () -> Optional.of(ranges.status().size()));
         Path host = directory.resolve(current.host(1));
         out.println(current.host(1) + " keeps " + count + " ranges in "
                 + Sizes.format(ResourcePeaks.size(host.resolve("ranges").toFile())) + " of RocksDB files and "

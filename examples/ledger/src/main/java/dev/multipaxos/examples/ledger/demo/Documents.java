@@ -1,7 +1,7 @@
 package dev.multipaxos.examples.ledger.demo;
 
-import dev.multipaxos.Bytes;
 import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.Table;
 import java.util.ArrayList;
@@ -37,16 +37,19 @@ final class Documents {
     /** Reads a batch, and throws {@link LedgerFailure} unless every byte is correct. */
     void verify(long batch) {
         String prefix = prefix(batch);
-        compare(batch, ranges.view(view -> view.scan(table, prefix, prefix + "~").toList()));
+        compare(
+                batch,
+                ranges.view(view -> view.scan(table, prefix, prefix + "~").toList()));
     }
 
     static void compare(long batch, List<Table.Entry<String, Bytes>> found) {
         List<Table.Entry<String, Bytes>> expected = content(batch);
         if (found.size() != expected.size()) {
-            throw new LedgerFailure(found.size() + " documents start with " + prefix(batch) + ", but " + expected.size() + " were written");
+            throw new LedgerFailure(found.size() + " documents start with " + prefix(batch) + ", but " + expected.size()
+                    + " were written");
         }
         for (int i = 0; i < expected.size(); i++) {
-if (!expected.get(i).equals(found.get(i))) {
+            if (!expected.get(i).equals(found.get(i))) {
                 throw new LedgerFailure("document " + expected.get(i).key() + " differs from what was written");
             }
         }
@@ -60,7 +63,7 @@ if (!expected.get(i).equals(found.get(i))) {
         for (int i = 0; i < BATCH_BYTES / DOCUMENT_BYTES; i++) {
             byte[] document = new byte[DOCUMENT_BYTES];
             random.nextBytes(document);
-            content.add(new Table.Entry<>(prefix + (100 + i), Bytes.copyOf(document)));
+            content.add(new Table.Entry<>(prefix + (100 + i), Bytes.wrap(document)));
         }
         return content;
     }

@@ -56,8 +56,8 @@ public final class Ledger implements Callable<Integer> {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "The maximum number of transfers per second (default: 2000, or 100 with --size). Without"
-                    + " --size, a range splits when its requests exceed a fifth of this rate.")
+            description = "The maximum number of transfers per second (default: 1000, or 100 with --size). Without"
+                    + " --size, a range splits when its requests exceed a twentieth of this rate.")
     private @Nullable Integer rate;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Where the hosts keep their data (default: target).")
@@ -91,7 +91,8 @@ public final class Ledger implements Callable<Integer> {
         Thread cleaner = new Thread(() -> clean(directory, processes, restored), "ledger-cleaner");
         Runtime.getRuntime().addShutdownHook(cleaner); // Clean up on Ctrl-C.
         List<String> wrong;
-        try (processes; restored) {
+        try (processes;
+                restored) {
             wrong = run(processes, restored, directory, out);
         } catch (LedgerFailure e) {
             wrong = List.of(String.valueOf(e.getMessage()));
@@ -113,10 +114,11 @@ public final class Ledger implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--rate " + rate + " must be at least 10");
         }
         if (dataBytes == 0) {
-            return new Setup(5, rate == null ? 2_000 : rate, 0);
+            return new Setup(5, rate == null ? 1_000 : rate, 0);
         }
         if (spec.commandLine().getParseResult().hasMatchedOption("--seconds")) {
-            throw new ParameterException(spec.commandLine(), "--seconds cannot be combined with --size, which determines the duration");
+            throw new ParameterException(
+                    spec.commandLine(), "--seconds cannot be combined with --size, which determines the duration");
         }
         return new Setup(3, rate == null ? 100 : rate, dataBytes);
     }
@@ -126,9 +128,11 @@ public final class Ledger implements Callable<Integer> {
         long required = DiskScenario.requiredDiskBytes(dataBytes);
         if (free < required) {
             clean(directory);
-            throw new ParameterException(spec.commandLine(), "--size " + Sizes.format(dataBytes) + " needs " + Sizes.format(required)
-                    + " of free disk space, but " + directory.getParent() + " has " + Sizes.format(free)
-                    + ": lower --size, or choose another disk with --dir");
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--size " + Sizes.format(dataBytes) + " needs " + Sizes.format(required)
+                            + " of free disk space, but " + directory.getParent() + " has " + Sizes.format(free)
+                            + ": lower --size, or choose another disk with --dir");
         }
     }
 
@@ -140,7 +144,8 @@ public final class Ledger implements Callable<Integer> {
         }
     }
 
-    private List<String> run(Processes processes, Processes restored, Path directory, PrintWriter out) throws InterruptedException {
+    private List<String> run(Processes processes, Processes restored, Path directory, PrintWriter out)
+            throws InterruptedException {
         processes.startHosts();
         out.printf("Hosts on %s; their data is in %s%n", String.join(", ", processes.addresses()), directory);
         try (Ranges client = Ranges.connect(processes.addresses().toArray(String[]::new));
@@ -164,7 +169,6 @@ public final class Ledger implements Callable<Integer> {
                 out.println("Each line shows the total balance, read from a view, and then the leader of"
                         + " each range in key order; [ ] marks the hot account's range, and * marks a"
                         + " range that is splitting");
-                ledgerMonitor.start();
                 new LedgerScenario(processes, ledgerMonitor, conditionPoller, out).runFor(seconds);
             }
             ledgerMonitor.check();

@@ -75,8 +75,8 @@ public final class LedgerClient {
                 long nextNanos = System.nanoTime() + intervalNanos;
                 step.run();
                 while (nextNanos - System.nanoTime() > 0) {
-LockSupport.parkNanos(nextNanos - System.nanoTime());
-}
+                    LockSupport.parkNanos(nextNanos - System.nanoTime());
+                }
             }
         });
         thread.start();

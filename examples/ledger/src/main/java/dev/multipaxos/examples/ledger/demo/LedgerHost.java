@@ -9,7 +9,6 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 
 /** One host of the ledger. It exits when its standard input is closed, so it does not outlive its parent process. */
@@ -17,8 +16,6 @@ public final class LedgerHost {
 
     /** The text that the host prints after each start. */
     static final String SERVES = "the host serves";
-
-    private static final Duration SPLIT_AFTER = Duration.ofSeconds(1);
 
     private LedgerHost() {}
 
@@ -35,12 +32,13 @@ public final class LedgerHost {
         Setup setup = new Setup(hosts.length, Integer.parseInt(arguments[2]), Long.parseLong(arguments[3]));
         RangeServer.Builder builder = RangeServer.on(PaxosHost.builder()
                 .member(Integer.parseInt(arguments[0]), Membership.of(hosts))
-                .storage(FileStorage.at(directory.resolve("journal")).withSegmentBytes(setup.dataBytes() >= 256 << 20 ? 64 << 20 : 4 << 20))
+                .storage(FileStorage.at(directory.resolve("journal"))
+                        .withSegmentBytes(setup.dataBytes() >= 256 << 20 ? 64 << 20 : 4 << 20))
                 .transport(NettyTransport.tcp()));
         if (setup.isOnDisk()) {
             builder.store(RocksRangeStore.at(directory.resolve("ranges"))).splitBytes(setup.splitBytes());
         } else {
-            builder.splitLoad(setup.splitCallsPerSecond(), SPLIT_AFTER);
+            builder.splitLoad(setup.splitCallsPerSecond(), setup.splitAfter());
         }
         try (RangeServer server = builder.start()) {
             System.out.println(SERVES + " on " + server.host().address());

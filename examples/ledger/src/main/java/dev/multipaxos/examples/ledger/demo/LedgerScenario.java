@@ -37,8 +37,13 @@ final class LedgerScenario {
         while (clients.size() < processes.setup().clients()) {
             clients.add(processes.startClient());
         }
+        // The start of the clients' JVMs does not count toward the time.
+        conditionPoller.await("the first transfer", () -> processes.tally().count(Step.ACKNOWLEDGED) > 0);
+        ledgerMonitor.start();
         awaitProgress();
-        conditionPoller.await("a split of the hot account's range (on a slow machine, lower --rate)", () -> Books.splits(ledgerMonitor.ranges()) > 0);
+        conditionPoller.await(
+                "a split of the hot account's range (on a slow machine, lower --rate)",
+                () -> Books.splits(ledgerMonitor.ranges()) > 0);
         printEvent("the range of the hot account has split automatically");
         do {
             killAndRestart();

@@ -48,7 +48,9 @@ final class Processes implements AutoCloseable {
     /** {@return the addresses of the hosts} The ports are chosen at the first call, shortly before they are used. */
     synchronized List<String> addresses() {
         if (addresses.isEmpty()) {
-            addresses = FreePorts.find(setup.hosts()).stream().map(port -> "127.0.0.1:" + port).toList();
+            addresses = FreePorts.find(setup.hosts()).stream()
+                    .map(port -> "127.0.0.1:" + port)
+                    .toList();
         }
         return addresses;
     }
@@ -68,7 +70,10 @@ final class Processes implements AutoCloseable {
 
     /** {@return the process ids of the running hosts} */
     synchronized List<Long> hostPids() {
-        return hosts().stream().filter(running::containsKey).map(name -> get(name).process.pid()).toList();
+        return hosts().stream()
+                .filter(running::containsKey)
+                .map(name -> get(name).process.pid())
+                .toList();
     }
 
     /** Sends SIGKILL to all hosts before it waits for any of them. */
@@ -83,7 +88,8 @@ final class Processes implements AutoCloseable {
         List<String> program = new ArrayList<>(List.of(LedgerHost.class.getName(), String.valueOf(id), name));
         program.add(String.valueOf(setup.rate()));
         program.add(String.valueOf(setup.dataBytes()));
-        IntStream.rangeClosed(1, setup.hosts()).forEach(other -> program.add(other + "=" + addresses().get(other - 1)));
+        IntStream.rangeClosed(1, setup.hosts())
+                .forEach(other -> program.add(other + "=" + addresses().get(other - 1)));
         return start(name, program);
     }
 

@@ -49,7 +49,9 @@ final class ResourcePeaks {
     /** {@return the size of a file or a directory tree} A file that is deleted meanwhile counts as empty. */
     static long size(File file) {
         File[] children = file.listFiles();
-        return children == null ? file.length() : Stream.of(children).mapToLong(ResourcePeaks::size).sum();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(ResourcePeaks::size).sum();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.multipaxos.examples.ledger.demo;
 
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -21,7 +22,12 @@ record Setup(int hosts, int rate, long dataBytes) {
 
     /** {@return a load far below the capacity of a range, so that a few splits happen within seconds} */
     int splitCallsPerSecond() {
-        return Math.max(25, rate / 5);
+        return Math.max(25, rate / 20);
+    }
+
+    /** {@return how long that load must last} The number of ranges can double in this time. */
+    Duration splitAfter() {
+        return Duration.ofSeconds(rate > 100 ? 6 : 1);
     }
 
     /** {@return the library's default size, or less if the data would fill too few ranges} */

@@ -25,7 +25,8 @@ final class Tally {
         UNKNOWN
     }
 
-    private static final Pattern LINE = Pattern.compile("(BEGUN|ACKNOWLEDGED|DECLINED|FAILED|UNKNOWN) (\\S+)(?: (\\d+))?");
+    private static final Pattern LINE =
+            Pattern.compile("(BEGUN|ACKNOWLEDGED|DECLINED|FAILED|UNKNOWN) (\\S+)(?: (\\d+))?");
 
     private final Map<String, Map<Step, Long>> tellers = new TreeMap<>();
     private long longestMillis;
@@ -64,7 +65,11 @@ final class Tally {
 
     /** {@return the number of transfers in flight} */
     synchronized long open() {
-        return count(Step.BEGUN) - count(Step.ACKNOWLEDGED) - count(Step.DECLINED) - count(Step.FAILED) - count(Step.UNKNOWN);
+        return count(Step.BEGUN)
+                - count(Step.ACKNOWLEDGED)
+                - count(Step.DECLINED)
+                - count(Step.FAILED)
+                - count(Step.UNKNOWN);
     }
 
     private long count(String teller, Step step) {

@@ -3,7 +3,7 @@ package dev.multipaxos.examples.ledger.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.Bytes;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -99,7 +99,8 @@ class LedgerTest {
 
     @Test
     void a_size_that_does_not_fit_on_the_disk_is_refused(@TempDir Path directory) {
-        assertThat(output(2, "--size", "9999999GiB", "--dir", directory.toString())).contains("of free disk space");
+        assertThat(output(2, "--size", "9999999GiB", "--dir", directory.toString()))
+                .contains("of free disk space");
         assertThat(directory).isEmptyDirectory();
     }
 
