@@ -2,6 +2,7 @@ package dev.multipaxos.examples.ledger.demo;
 
 import dev.multipaxos.examples.kv.demo.DataDirectory;
 import dev.multipaxos.examples.ledger.demo.Tally.Step;
+import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -88,7 +89,9 @@ final class DiskScenario {
         printEvent("taking a backup while transfers run");
         runLongCall("the backup", () -> client.backup(backup));
         phases.end("backup", 0);
+        awaitSplits();
         awaitTransfers();
+        phases.end("remaining splits", 0);
         source.stop(tellers);
         monitor.close();
         monitor.check();
@@ -221,6 +224,18 @@ final class DiskScenario {
                 printEvent(size(next) + " " + verb);
             }
         }
+    }
+
+    /** Waits for one split at a time, because many may be queued. */
+    private void awaitSplits() throws InterruptedException {
+        while (isSplitting()) {
+            int count = monitor.ranges().size();
+            poller.await("a split to end", () -> monitor.ranges().size() > count || !isSplitting());
+        }
+    }
+
+    private boolean isSplitting() {
+        return monitor.ranges().stream().anyMatch(RangeStatus::transferring);
     }
 
     private void awaitTransfers() throws InterruptedException {

@@ -38,7 +38,8 @@ record Setup(int hosts, int rate, long dataBytes) {
     List<String> javaOptions() {
         return List.of(
                 isOnDisk() ? "-Xmx512m" : "-Xmx256m",
-                "-XX:+UseSerialGC",
+                // A full collection of a well-filled heap can last longer than the election timeout.
+                dataBytes >= 64 << 20 ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
                 // The optimizing compiler costs more than it saves in short-lived JVMs that share a few cores.
                 "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
                 "-XX:-UsePerfData",
