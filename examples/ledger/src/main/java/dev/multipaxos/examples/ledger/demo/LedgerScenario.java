@@ -16,6 +16,9 @@ final class LedgerScenario {
     /** How many transfers must be acknowledged to show that the ledger is making progress. */
     private static final int PROGRESS = 25;
 
+    /** The minimum time between two kills. Without it, the run would spend most of its CPU time on starting JVMs. */
+    private static final int ROUND_SECONDS = 12;
+
     private final Processes processes;
     private final LedgerMonitor ledgerMonitor;
     private final ConditionPoller conditionPoller;
@@ -46,7 +49,9 @@ final class LedgerScenario {
                 () -> Books.splits(ledgerMonitor.ranges()) > 0);
         printEvent("the range of the hot account has split automatically");
         do {
+            long next = Math.min(seconds, ledgerMonitor.seconds() + ROUND_SECONDS);
             killAndRestart();
+            conditionPoller.await("the end of the round", () -> ledgerMonitor.seconds() >= next);
         } while (ledgerMonitor.seconds() < seconds);
         for (String client : clients) {
             processes.stop(client);
