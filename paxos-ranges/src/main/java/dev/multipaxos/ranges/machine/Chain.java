@@ -93,17 +93,18 @@ class Chain {
     /** Adds a version whose timestamp is not in the chain yet. */
     final void add(Version version) {
         Version overwritten = version;
-        if (newest == null || newest.getTimestamp() < version.getTimestamp()) {
+ boolean isNewest = newest == null || newest.getTimestamp() < version.getTimestamp();
+ if (isNewest) {
             overwritten = newest;
             newest = version;
         }
         if (overwritten != null) {
-            addOverwritten(overwritten);
+            addOverwritten(overwritten, isNewest);
         }
         onResized(Versions.bytes(version));
     }
 
-    private void addOverwritten(Version version) {
+    private void addOverwritten(Version version, boolean wasNewest) {
         if (blocks.isEmpty()) {
             blocks = new ArrayList<>(1);
             insertBlock(0, List.of(version));
@@ -112,8 +113,8 @@ class Chain {
         int place = Math.max(0, blocksUpTo(version.getTimestamp()) - 1);
         Block block = blocks.get(place);
         List<Version> versions = versions(block);
-        boolean isLast = versions.get(versions.size() - 1).getTimestamp() < version.getTimestamp();
-        int index = isLast ? versions.size() : versionsUpTo(versions, version.getTimestamp());
+        int index = wasNewest ? versions.size() : versionsUpTo(versions, version.getTimestamp());
+ boolean isLast = index == versions.size();
         if (block.bytes >= BLOCK_BYTES) {
             if (isLast || index == 0) {
                 insertBlock(isLast ? place + 1 : place, List.of(version));
@@ -164,8 +165,11 @@ class Chain {
 
     /** {@return the number of blocks that start at or below a timestamp} */
     private int blocksUpTo(long timestamp) {
-        int low = 0;
-        for (int high = blocks.size(); low < high; ) {
+ if (blocks.isEmpty() || blocks.get(blocks.size() - 1).lowest <= timestamp) {
+ return blocks.size();
+ }
+ int low = 0;
+for (int high = blocks.size(); low < high; ) {
             int middle = (low + high) >>> 1;
             if (blocks.get(middle).lowest <= timestamp) {
                 low = middle + 1;

@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges.machine;
 
+import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.Iterator;
@@ -21,15 +22,25 @@ final class HeapChains implements Chains {
     @Override
     public @Nullable Chain get(ByteString key) {
         int slot = slot(key);
-        Chain chain = recent[slot];
-        if (chain == null || !chain.key.equals(key)) {
-            chain = sorted.get(key);
-            recent[slot] = chain;
-        }
-        return chain;
-    }
+        for (int way = slot; way <= slot + 1; way++) {
+ Chain chain = recent[way];
+ if (chain != null && chain.key.equals(key)) {
+ return chain;
+ }
+}
+Chain chain = sorted.get(key);
+if (chain != null) {
+ remember(slot, chain);
+}
+return chain;
+}
 
-    @Override
+private void remember(int slot, Chain chain) {
+ recent[slot + 1] = recent[slot];
+ recent[slot] = chain;
+}
+
+@Override
     public Chain edit(ByteString key) {
         Chain chain = get(key);
         if (chain == null) {
@@ -41,16 +52,17 @@ final class HeapChains implements Chains {
 
     void put(Chain chain) {
         sorted.put(chain.key, chain);
-        if (recent.length < Math.min(4L * sorted.size(), RECENT_MAX)) {
+        if (recent.length < Math.min(8L * sorted.size(), RECENT_MAX)) {
             recent = new Chain[2 * recent.length];
         }
-        recent[slot(chain.key)] = chain;
+        remember(slot(chain.key), chain);
     }
 
     @Override
     public void onEmptied(Chain chain) {
         sorted.remove(chain.key);
-        recent[slot(chain.key)] = null;
+        int slot = slot(chain.key);
+ Arrays.fill(recent, slot, slot + 2, null);
     }
 
     @Override
@@ -58,12 +70,12 @@ final class HeapChains implements Chains {
         return Chains.scan(sorted, from, to, descending);
     }
 
-    /** The hash code of {@link ByteString} is not used, because it collides for most numeric keys. */
+    /** {@return the first of the two places for a key} The hash code of {@link ByteString} is not used, because it collides for most numeric keys. */
     private int slot(ByteString key) {
         int hash = 0;
         for (int i = 0; i < key.size(); i++) {
             hash = (hash + key.byteAt(i)) * 0x9e3779b1;
         }
-        return hash >>> Integer.numberOfLeadingZeros(recent.length - 1);
+        return (hash >>> Integer.numberOfLeadingZeros(recent.length - 1)) & ~1;
     }
 }

@@ -185,7 +185,8 @@ final class HostRecovery {
                 "all hosts have joined or left",
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
-        for (GroupEntry group : groups()) {
+        for (int i=0;i<8;i++){ System.out.println("# "+groups().stream().map(g->g.name()+g.hosts()+g.wanted()).toList()+world.up().stream().map(h->h.id+" "+world.catalog().host(h.id)).toList()); world.pass(Duration.ofMillis(400)); }
+for (GroupEntry group : groups()) {
             Checks.check(
                     group.hosts().size() == group.wanted(),
                     () -> "replicas: a group has settled at another size than it wants: " + group);
