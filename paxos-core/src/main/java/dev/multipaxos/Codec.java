@@ -45,6 +45,18 @@ public interface Codec<T> {
     T decode(Bytes bytes);
 
     /**
+     * Declares that {@link #decode} is cheap enough for the event loop. A member then checks incoming commands there,
+     * which saves two thread switches, unless they also need authorization or admission. Return true only if decoding
+     * any input, even invalid input, never blocks, takes about as long as copying it, and has a small bound on its
+     * recursion depth. A slow codec on the event loop delays heartbeats and causes elections.
+     *
+     * @return whether decoding is cheap; false by default. The result must not change
+     */
+    default boolean isCheap() {
+        return false;
+    }
+
+    /**
      * Creates a codec from two functions.
      *
      * @param encode converts a value to bytes
@@ -136,6 +148,11 @@ public interface Codec<T> {
             public Bytes decode(Bytes bytes) {
                 return bytes;
             }
+
+@Override
+public boolean isCheap() {
+return true;
+}
         };
     }
 }

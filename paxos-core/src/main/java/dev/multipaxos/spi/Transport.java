@@ -109,6 +109,14 @@ public interface Transport extends AutoCloseable {
          * @param node the id of the node
          */
         void onPeerDisconnected(int node);
+
+        /**
+         * Reports that the transport has run out of heap or direct memory. A node or host then stops. The default
+         * implementation does nothing.
+         *
+         * @param error the error that a thread of the transport has caught
+         */
+        default void onOutOfMemory(OutOfMemoryError error) {}
     }
 
     /**
@@ -350,6 +358,16 @@ public interface Transport extends AutoCloseable {
          * @param task the task, which must not throw
          */
         void execute(Runnable task);
+
+        /**
+         * Runs a task after the thread has next polled its connections, so that a series of long tasks does not starve
+         * them. The default implementation calls {@link #execute}.
+         *
+         * @param task the task, which must not throw
+         */
+        default void executeAfterIo(Runnable task) {
+            execute(task);
+        }
 
         /**
          * Runs a task periodically until the transport is closed.

@@ -32,6 +32,9 @@ public final class ClientOutcomes {
     /** The maximum number of idle writers that are kept for reuse. */
     private static final int SPARES_MAX = 64;
 
+/** A flush wakes the loop at its end, and after this many bytes so that the mailbox does not overflow. */
+private static final int WAKE_BYTES = 64 << 10;
+
     private final int gatheredBytesMax;
     private final int answerBytesMax;
     private final Mailbox<? extends CallEvents> mailbox;
@@ -134,6 +137,7 @@ public final class ClientOutcomes {
         int bytes = answer.length() + RESULT_OVERHEAD_BYTES;
         if (connection.bytes + bytes > gatheredBytesMax) {
             send(connection);
+mailbox.wake();
         }
         ResultsWriter results = connection.results;
         if (results == null) {
@@ -147,9 +151,18 @@ public final class ClientOutcomes {
 
     /** Passes the batched results to the event loop. */
     void flush() {
-        for (Connection connection : unflushed) {
-            send(connection);
-        }
+        int unannouncedBytes = 0;
+for (Connection connection : unflushed) {
+unannouncedBytes += connection.bytes;
+send(connection);
+if (unannouncedBytes >= WAKE_BYTES) {
+unannouncedBytes = 0;
+mailbox.wake();
+}
+}
+if (unannouncedBytes > 0) {
+mailbox.wake();
+}
         unflushed.clear();
     }
 
@@ -160,7 +173,7 @@ public final class ClientOutcomes {
         }
         results.slot(slot);
         answeredUpTo = slot;
-        reply(mailbox, new ClientReply(connection.id, results.head(), results.body()));
+        mailbox.answer(new ClientReply(connection.id, results.head(), results.body()), ClientLost::new);
         connection.results = null;
         connection.bytes = 0;
         if (spares.size() < SPARES_MAX) {
@@ -174,10 +187,7 @@ public final class ClientOutcomes {
      * just as if it were reading too slowly. Any thread may call this.
      */
     public static void reply(Mailbox<? extends CallEvents> mailbox, long connection, ClientMessage message) {
-        reply(mailbox, new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message)));
-    }
-
-    private static void reply(Mailbox<? extends CallEvents> mailbox, ClientReply reply) {
+        ClientReply reply = new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message));
         mailbox.answer(reply, ClientLost::new);
         mailbox.wake();
     }

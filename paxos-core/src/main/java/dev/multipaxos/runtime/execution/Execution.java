@@ -93,7 +93,7 @@ public final class Execution<C, R> implements SlotExecution {
             ChosenMembers members) {
         this.stateMachine = new InterruptClearingMachine<>(stateMachine);
         this.commandCodec = commands;
-        this.hasFastDecode = commands.getClass() == Codec.bytes().getClass();
+        this.hasFastDecode = commands.isCheap();
         this.responseEncoder = new ResponseEncoder<>(answers);
         this.sessions = sessions;
         this.levels = levels;
@@ -517,8 +517,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} Only {@link
-     * Codec#bytes} is known to be fast.
+     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} See {@link
+     * Codec#isCheap}.
      */
     public boolean hasFastDecode() {
         return hasFastDecode;

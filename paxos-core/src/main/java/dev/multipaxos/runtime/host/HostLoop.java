@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.node.TransportThreadLoop;
+import dev.multipaxos.runtime.loop.OutOfMemoryGuard;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -10,7 +12,6 @@ import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
-import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * the mailbox and lets every group with new input process that input. The loop then pushes the output of all groups
  * together, with one handoff to the disk, one handoff to the state machines, and one network flush.
  */
-final class HostLoop implements Job, HostMonitor.Source {
+final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
@@ -67,6 +68,7 @@ final class HostLoop implements Job, HostMonitor.Source {
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
     private final HostMonitor monitor;
+private final OutOfMemoryGuard guard;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
@@ -77,7 +79,8 @@ final class HostLoop implements Job, HostMonitor.Source {
     private final List<Runnable> afterPush = new ArrayList<>();
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
 
-    private volatile long runningNanos;
+    private volatile @Nullable Thread thread; // The thread that runs the turns.
+private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
     private long beatNanos;
@@ -93,6 +96,7 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     HostLoop(HostAssembly parts) {
         this.parts = parts;
+this.guard = new OutOfMemoryGuard(this::stop, parts.settings().listener()::stopped);
         this.tickNanos = parts.timing().tick().toNanos();
         this.heartbeatNanos = tickNanos * parts.timing().heartbeatTicks();
         this.electionNanos = parts.timing().electionTimeout().toNanos();
@@ -133,7 +137,21 @@ final class HostLoop implements Job, HostMonitor.Source {
         return tickedNanos + tickNanos;
     }
 
-    void turn() {
+    @Override
+public boolean isStopping() {
+return ending.get() != null;
+}
+
+/** {@return whether the calling thread runs the turns} */
+boolean isOnThread() {
+return Thread.currentThread() == thread;
+}
+
+@Override
+public void turn() {
+if (thread == null) {
+thread = Thread.currentThread();
+}
 
         try {
             readClock();
@@ -422,6 +440,10 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     // ---- shutdown
 
+OutOfMemoryGuard guard() {
+return guard;
+}
+
     /**
      * Stops the loop after this turn. Only the first call has an effect, and a null cause means a normal close. Any
      * thread may call this.
@@ -473,7 +495,7 @@ final class HostLoop implements Job, HostMonitor.Source {
         }
         parts.callbacks().execute(() -> {
             if (cause != null) {
-                parts.herald().dispatchLast(listener -> listener.stopped(cause));
+                parts.herald().dispatchLast(listener -> guard.notifyListener(cause));
             }
             parts.herald().finish();
             parts.callbacks().finish();

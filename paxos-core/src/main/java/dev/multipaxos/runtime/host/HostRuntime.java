@@ -1,5 +1,9 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.runtime.node.TransportThreadLoop;
+import java.util.function.Consumer;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
@@ -70,7 +74,8 @@ public final class HostRuntime {
     private final HostCalls calls;
     private final NodeThreads threads;
     private final AtomicBoolean closing = new AtomicBoolean(); // Whether a thread was started to close the host.
-    private boolean released; // guarded by this
+    private volatile boolean sharesThread; // Whether the loop runs on the transport's thread.
+private boolean released; // guarded by this
 
     private HostRuntime(HostAssembly parts) {
         this.parts = parts;
@@ -235,12 +240,18 @@ public final class HostRuntime {
         parts.callbacks().begin(threads.forCallbacks("callbacks"));
         parts.workerPools().queries().begin(threads.forCallbacks("query"));
         parts.herald().begin(threads.forCallbacks("listener"));
-        List<Thread> all = new ArrayList<>();
-        all.add(new NodeThread("paxos-" + parts.self() + "-loop", loop, loop::stop));
-        all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), loop::stop));
-        all.addAll(parts.workerPools().threads(parts.self(), loop::stop));
+        Consumer<Throwable> failed = loop.guard()::fail;
+parts.herald().onOutOfMemory(failed);
+Transport.Host shared = parts.transport().host();
+sharesThread = shared != null;
+Job turns = shared == null ? loop : new TransportThreadLoop(loop, parts.mailbox(), shared, parts.timing().tick().toNanos());
+List<Thread> all = new ArrayList<>();
+        all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, failed));
+        all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), failed));
+        all.addAll(parts.workerPools().threads(parts.self(), failed));
         try {
             threads.run(all);
+loop.guard().begin(threads.forCallbacks("memory"));
         } catch (RuntimeException | Error e) {
             close();
             parts.transport().close();
@@ -310,8 +321,9 @@ public final class HostRuntime {
      * of them calls this method, a new thread is started to do the waiting.
      */
     public void close() {
-        loop.stop(null);
-        if (!threads.isJob()) {
+        loop.guard().finish();
+loop.stop(null);
+        if (!threads.isJob() && !(sharesThread && loop.isOnThread())) {
             threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {
             threads.forCallbacks("close").newThread(this::close).start();

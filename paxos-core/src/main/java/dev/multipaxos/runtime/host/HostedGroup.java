@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.loop.OutOfMemoryGuard;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.HostListener;
@@ -326,6 +327,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         Throwable cause = StoreFailedException.unwrap(thrown);
         if (cause instanceof OutOfMemoryError error) {
             throw error;
+} else if (cause instanceof RuntimeException wrapper && OutOfMemoryGuard.isOutOfMemory(wrapper)) {
+throw wrapper;
         } else if (isStopped) {
             return;
         } else if (cause instanceof PaxosException.StorageRefused refused

@@ -35,7 +35,12 @@ public final class ListenerDispatcher implements NodeMeter {
         queue.begin(factory);
     }
 
-    /** See {@link ListenerQueue#finish}. */
+    /** See {@link ListenerQueue#onOutOfMemory}. */
+public void onOutOfMemory(Consumer<Throwable> handler) {
+queue.onOutOfMemory(handler);
+}
+
+/** See {@link ListenerQueue#finish}. */
     public void finish() {
         queue.finish();
     }
@@ -121,4 +126,12 @@ public final class ListenerDispatcher implements NodeMeter {
     public void stopped(Throwable cause) {
         queue.dispatchLast(withMeters(to -> to.stopped(cause)));
     }
+
+    /** Like {@link #stopped(Throwable)}, but skips the listener if the guard has already notified it. */
+public void stopped(Throwable cause, OutOfMemoryGuard guard) {
+queue.dispatchLast(listener -> {
+meters.report(to -> to.stopped(cause));
+guard.notifyListener(cause);
+});
+}
 }

@@ -30,6 +30,7 @@ public final class ListenerQueue<L> {
     private final NodeLog.@Nullable GroupLogContext logContext;
     private volatile @Nullable ThreadPoolExecutor thread;
     private volatile boolean dropping;
+private volatile Consumer<Throwable> outOfMemory = this::logThrown;
 
     /**
      * Creates the queue.
@@ -59,7 +60,12 @@ public final class ListenerQueue<L> {
         thread = one;
     }
 
-    /** Stops accepting events. The thread ends after it has delivered the queued events. */
+    /** Sets the handler for an {@link OutOfMemoryError} in the listener. */
+public void onOutOfMemory(Consumer<Throwable> handler) {
+outOfMemory = handler;
+}
+
+/** Stops accepting events. The thread ends after it has delivered the queued events. */
     public void finish() {
         ThreadPoolExecutor by = thread;
         if (by != null) {
@@ -119,7 +125,9 @@ public final class ListenerQueue<L> {
     private void call(Consumer<? super L> event) {
         try {
             InterruptFlag.isolate(() -> event.accept(listener));
-        } catch (Throwable thrown) { // an application bug, which must not stop the node or host
+        } catch (OutOfMemoryError e) {
+outOfMemory.accept(e);
+} catch (Throwable thrown) { // an application bug, which must not stop the node or host
             logThrown(thrown);
         }
     }

@@ -8,7 +8,9 @@ import java.util.function.Consumer;
  */
 public final class NodeThread extends Thread {
 
-    private final Job job;
+    private static final Consumer<Job> END = Job::ended; // allocated before the heap can be full
+
+private final Job job;
     private final Consumer<Throwable> failed;
 
     /**
@@ -47,6 +49,6 @@ public final class NodeThread extends Thread {
         } catch (Throwable thrown) { // disk, state machine or invariant failure: unsafe to continue
             failed.accept(thrown);
         }
-        job.ended();
+        OutOfMemoryGuard.retry(END, job);
     }
 }

@@ -7,7 +7,6 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.leadership.LeaderPriority;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.HealthLog;
-import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the {@link EventLoop}, and ticks follow the clock. This class also runs the periodic tasks that only such a member
  * needs: those for seeds, connections, leader priority and the health log.
  */
-public final class NodeLoop implements Job {
+public final class NodeLoop implements TransportThreadLoop.Loop {
 
     /** The interval for checking deadlines and retrying requests whose responses were lost. */
     private static final long SWEEP_NANOS = 20_000_000;
@@ -122,7 +121,8 @@ public final class NodeLoop implements Job {
     }
 
     /** Processes all pending events and runs the work that is due. */
-    public void turn() {
+    @Override
+public void turn() {
         if (thread == null) {
             thread = Thread.currentThread();
         }
@@ -168,8 +168,8 @@ public final class NodeLoop implements Job {
         }
     }
 
-    /** {@return whether the loop must not run another turn} */
-    boolean isStopping() {
+    @Override
+public boolean isStopping() {
         return stopping;
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.runtime.loop.OutOfMemoryGuard;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
@@ -69,6 +70,7 @@ public final class NodeRuntime<C, R> {
     private final NodeLoop loop;
     private final NodeThreads threads;
     private final Callbacks callbacks;
+private final OutOfMemoryGuard guard;
     private final ListenerDispatcher listenerDispatcher;
     private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
     private boolean released; // guarded by this
@@ -91,6 +93,7 @@ public final class NodeRuntime<C, R> {
                 settings.node(), settings.stateMachine().getClass().getClassLoader());
         this.callbacks = environment.callbacks();
         this.listenerDispatcher = environment.listener();
+this.guard = new OutOfMemoryGuard(this::fail, settings.listener()::stopped);
     }
 
     /**
@@ -127,7 +130,9 @@ public final class NodeRuntime<C, R> {
         callbacks.begin(threads.forCallbacks("callbacks"));
         environment.queryThreads().begin(threads.forCallbacks("query"));
         listenerDispatcher.begin(threads.forCallbacks("listener"));
-        threads.run(threads(settings.transport().host(), this::fail));
+        listenerDispatcher.onOutOfMemory(guard::fail);
+threads.run(threads(settings.transport().host(), guard::fail));
+guard.begin(threads.forCallbacks("memory"));
     }
 
     /** Starts accepting connections, and connects to the peers. */
@@ -192,8 +197,7 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * Stops the node because of a failure. Only the first failure is recorded. Called by the thread that failed, which
-     * then ends.
+     * Stops the node because of a failure. Only the first failure is recorded.
      */
     private void fail(Throwable thrown) {
         Throwable cause = StoreFailedException.unwrap(thrown);
@@ -209,8 +213,8 @@ public final class NodeRuntime<C, R> {
             } else {
                 LOG.error("node {} stops: {}", settings.node(), ReplacedJar.reason(cause), cause);
             }
-            loop.finish();
-        }
+            }
+loop.finish(); // An earlier call may have run out of memory while logging.
     }
 
     /**
@@ -235,7 +239,7 @@ public final class NodeRuntime<C, R> {
                 () -> { // runs after the callbacks of the failed calls
                     Throwable cause = why.cause();
                     if (cause != null) {
-                        listenerDispatcher.stopped(cause);
+                        listenerDispatcher.stopped(cause, guard);
                     }
                     listenerDispatcher.finish();
                     callbacks.finish();
@@ -250,7 +254,8 @@ public final class NodeRuntime<C, R> {
         if (!threads.isJob() && !loop.isOnThread()) {
             transferBeforeClose();
         }
-        group.beginStop(null);
+        guard.finish();
+group.beginStop(null);
         loop.finish();
         if (!threads.isJob() && !loop.isOnThread()) {
             threads.release(threads.awaitEnd(), this::release);

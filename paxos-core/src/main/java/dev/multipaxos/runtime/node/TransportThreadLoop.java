@@ -13,19 +13,32 @@ import org.jspecify.annotations.Nullable;
  * Runs the event loop's iterations (turns) on a transport thread, so that incoming and outgoing messages need no thread
  * handoff. The thread that runs this job only waits for the loop to end, and then performs the shutdown.
  */
-final class TransportThreadLoop implements Job {
+public final class TransportThreadLoop implements Job {
+/** The event loop of a node or host. */
+public interface Loop extends Job {
+void turn();
+
+/** {@return whether the loop must not run another turn} */
+boolean isStopping();
+}
+
+/** The maximum time spent in turns before the transport gets to poll its connections. */
+private static final long BUSY_NANOS_MAX = 2_000_000;
+
 
     /** The interval for checking whether the application has closed the transport. */
     private static final long POLL_SECONDS = 1;
 
-    private final NodeLoop loop;
+    private final Loop loop;
     private final Mailbox<?> mailbox;
     private final Transport.Host host;
     private final long tickNanos;
     private final Runnable turns = this::turn; // allocated once, not per turn
-    private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
+    private final Runnable resume = this::resume;
+private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch over = new CountDownLatch(1);
     private @Nullable Throwable thrown; // written before the latch is released
+private long busyNanos; // owned by the transport's thread
 
     /**
      * Creates the job. Turns begin with {@link #step}.
@@ -33,7 +46,7 @@ final class TransportThreadLoop implements Job {
      * @param host the transport's thread
      * @param tickNanos the maximum interval between turns
      */
-    TransportThreadLoop(NodeLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
+    public TransportThreadLoop(Loop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
         this.loop = loop;
         this.mailbox = mailbox;
         this.host = host;
@@ -79,13 +92,29 @@ final class TransportThreadLoop implements Job {
         }
     }
 
-    private void turn() {
-        if (over.getCount() == 0) {
+    private void resume() {
+busyNanos = 0;
+if (due.get()) {
+turn();
+}
+}
+
+private void turn() {
+if (busyNanos > BUSY_NANOS_MAX) {
+due.set(true); // resume() is scheduled, and runs this turn
+return;
+}
+if (over.getCount() == 0) {
             return;
         }
         due.set(false); // before draining the mailbox, so that a later event schedules another turn
         try {
-            OutOfLine.run(loop::turn);
+            long begun = System.nanoTime();
+OutOfLine.run(loop::turn);
+busyNanos += System.nanoTime() - begun;
+if (busyNanos > BUSY_NANOS_MAX) {
+host.executeAfterIo(resume);
+}
         } catch (Throwable failure) { // rethrown by the waiting thread
             thrown = failure;
         }

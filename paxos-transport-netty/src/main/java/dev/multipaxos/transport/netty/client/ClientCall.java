@@ -74,7 +74,11 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     /** The number of submissions that were not refused. While this number is 0, the call cannot take effect. */
     private int submissions;
 
-    private int tries;
+    /** The window that counts the call while it is in flight; otherwise null. */
+private @Nullable ResponseWindow window;
+
+private int windowGeneration;
+private int tries;
 
     private boolean isUnconfirmed;
     private long unconfirmedSinceNanos;
@@ -150,8 +154,31 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         sequence = number;
     }
 
-    /** Records that the call was sent. */
-    void markSent(long inFrame, long nowNanos) {
+    /** {@return whether the server may hold the call until there is news} Flow control ignores such calls. */
+boolean isLongPoll() {
+return isWatch() || isFeed();
+}
+
+private void leaveWindow() {
+if (window != null) {
+window.leave(windowGeneration);
+window = null;
+}
+}
+
+@Override
+void end(@Nullable Throwable why) {
+leaveWindow();
+super.end(why);
+}
+
+/** Records that the call was sent. */
+    void markSent(long inFrame, long nowNanos, ResponseWindow through) {
+leaveWindow();
+if (!isLongPoll()) {
+window = through;
+windowGeneration = through.enter();
+}
         frame = inFrame;
         inFlight = true;
         submissions++;
@@ -175,6 +202,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     /** Records that the last submission was refused and will never take effect. */
     void refused() {
+leaveWindow();
         inFlight = false;
         frame = 0;
         submissions--;
@@ -182,6 +210,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     /** Marks the call for resending after no response arrived. The last submission may still take effect. */
     void lost() {
+leaveWindow();
         inFlight = false;
     }
 
@@ -251,7 +280,10 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             } else if (bookmark != null) {
                 bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
             }
-            answer = encoded;
+            if (window != null) {
+window.onResponse(encoded.length());
+}
+answer = encoded;
             end(null);
         }
     }

@@ -135,7 +135,10 @@ public final class ClientRuntime {
                 group.send(now);
             }
         }
-        cluster.flush();
+        if (!closed) {
+connector.responses().resumeWaiting(now);
+}
+cluster.flush();
     }
 
     private void sweepSoon() {

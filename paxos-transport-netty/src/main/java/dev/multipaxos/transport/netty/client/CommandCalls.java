@@ -31,6 +31,7 @@ public final class CommandCalls {
 
     private final Route link;
     private final SubmitFrames frames;
+private final ResponseWindow window;
     private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
 
     private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
@@ -54,7 +55,8 @@ public final class CommandCalls {
 
     private @Nullable Runnable onSessionClosed;
 
-    CommandCalls(Route link, SubmitFrames frames) {
+    CommandCalls(Route link, SubmitFrames frames, ResponseWindow window) {
+this.window = window;
         this.link = link;
         this.frames = frames;
     }
@@ -81,12 +83,20 @@ public final class CommandCalls {
             resend = false;
             for (long sequence = session.floor(); sequence < session.next(); sequence++) {
                 ClientCall<?> call = session.find(sequence);
-                if (call != null && !call.isInFlight() && !send(call, now)) {
+                if (call == null || call.isInFlight()) {
+continue;
+}
+if (!window.admit()) {
+resend = true;
+return endFrame();
+}
+if (!send(call, now)) {
                     return false;
                 }
             }
         }
-        while (session.hasCapacity() && !waiting.isEmpty()) {
+        // The cluster keeps all results from the floor on, so they all count.
+while (session.hasCapacity() && !waiting.isEmpty() && window.admit(session.next() - session.floor())) {
             ClientCall<?> call = waiting.remove();
             call.numbered(session.next());
             session.add(call);
@@ -103,7 +113,7 @@ public final class CommandCalls {
             return false;
         }
         frames.add(new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload));
-        call.markSent(frames.id(), now);
+        call.markSent(frames.id(), now, window);
         session.recordSent(now);
         return true;
     }

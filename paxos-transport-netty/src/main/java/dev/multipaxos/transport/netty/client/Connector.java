@@ -19,6 +19,7 @@ public final class Connector {
     private final EventLoop loop;
     private final Resolver resolver;
     private final SubmitFrames frames;
+    private final ResponseBudget responses = new ResponseBudget();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         this.settings = settings;
@@ -41,7 +42,11 @@ public final class Connector {
         return frames;
     }
 
-    public long nanoTime() {
+    ResponseBudget responses() {
+return responses;
+}
+
+public long nanoTime() {
         return loops.nanoTime();
     }
 

@@ -17,7 +17,10 @@ public final class GroupClient {
 
     private final Locator locator;
     private final Connector connector;
-    private final QueryCalls queries;
+    private final ResponseWindow commandWindow;
+private final ResponseWindow queryWindow;
+private final ResponseWindow nearestWindow;
+private final QueryCalls queries;
     private final QueryCalls nearestReads;
     private final @Nullable MembersCalls membershipCalls;
     private CommandCalls commands;
@@ -35,9 +38,12 @@ public final class GroupClient {
     public GroupClient(Locator locator, Connector connector) {
         this.locator = locator;
         this.connector = connector;
-        this.commands = new CommandCalls(locator.leader(), connector.frames());
-        this.queries = new QueryCalls(locator.leader(), connector);
-        this.nearestReads = new QueryCalls(locator.nearest(), connector);
+this.commandWindow = ResponseWindow.forCommands(connector.responses(), this::send);
+this.queryWindow = ResponseWindow.forQueries(connector.responses(), this::send);
+this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send);
+        this.commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow);
+        this.queries = new QueryCalls(locator.leader(), connector, queryWindow);
+        this.nearestReads = new QueryCalls(locator.nearest(), connector, nearestWindow);
         this.membershipCalls = locator.membershipCalls();
         restartWait();
     }
@@ -190,6 +196,12 @@ public final class GroupClient {
     void onTime(long now) {
         long retryNanos = connector.retryNanos();
         commands.onTime(now, retryNanos);
+commandWindow.onTime(now);
+queryWindow.onTime(now);
+nearestWindow.onTime(now);
+if (isHeldBack()) {
+restartWait();
+}
         long silentNanos = Math.max(
                 needsLeader() ? silentNanos(now) : 0, membershipCalls == null ? 0 : membershipCalls.silentNanos(now));
         if ((locator.leader().isConnected() || locator.isLocating())
@@ -199,7 +211,13 @@ public final class GroupClient {
         locator.onTime(now);
     }
 
-    /** Fails the calls whose deadline has passed. */
+    /** {@return whether the leader is silent only because flow control has let no call through} */
+private boolean isHeldBack() {
+return !locator.isLocating() && (commandWindow.isHeldBack() || queryWindow.isHeldBack())
+&& !commandWindow.awaitsResponse() && !queryWindow.awaitsResponse();
+}
+
+/** Fails the calls whose deadline has passed. */
     void expire(long now) {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
         commands.removeIf(expires);
@@ -287,7 +305,7 @@ public final class GroupClient {
      */
     public void abandonSession() {
         CommandCalls old = commands;
-        commands = new CommandCalls(locator.leader(), connector.frames());
+        commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow);
         old.removeIf(call -> {
             if (call.mayTakeEffect()) {
                 call.fail(new PaxosException.OutcomeUnknown("group \"" + call.group

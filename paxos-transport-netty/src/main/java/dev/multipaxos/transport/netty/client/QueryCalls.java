@@ -28,12 +28,14 @@ public final class QueryCalls {
     private final Route link;
     private final SubmitFrames frames;
     private final Connector connector;
+private final ResponseWindow window;
     private final ArrayDeque<ClientCall<?>> waiting =
             new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
 
-    QueryCalls(Route link, Connector connector) {
+    QueryCalls(Route link, Connector connector, ResponseWindow window) {
+this.window = window;
         this.link = link;
         this.frames = connector.frames();
         this.connector = connector;
@@ -60,7 +62,12 @@ public final class QueryCalls {
         return waiting.isEmpty() && !hasPlainReads();
     }
 
-    void add(ClientCall<?> query) {
+    /** {@return whether the queries wait for flow control, and not for a member} */
+public boolean isHeldBack() {
+return window.isHeldBack();
+}
+
+void add(ClientCall<?> query) {
         waiting.add(query);
     }
 
@@ -76,13 +83,16 @@ public final class QueryCalls {
                                 List.of()));
                 continue;
             }
-            long frame = frames.id();
+            if (!query.isLongPoll() && !window.admit()) {
+return;
+}
+long frame = frames.id();
             if (!frames.send(
                     link, known(query.terms(link.hostedGroup())), query.known, query.payload, query.isFeed())) {
                 return;
             }
             waiting.remove();
-            query.markSent(frame, now);
+            query.markSent(frame, now, window);
             inFlight.put(frame, query);
         }
     }

@@ -338,7 +338,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     @Override
     public void onClosed(ServerConnection gone) {
         if (admitted != null) {
-            servers.failed(gone.server());
+            connector.responses().onConnectionLost();
+servers.failed(gone.server());
             lastError = gone.server() + ": the connection was lost";
         }
         writeQueue.disconnected(gone.channel());

@@ -363,6 +363,11 @@ public final class PeerLink {
         }
 
         @Override
+public void onOutOfMemory(OutOfMemoryError error) {
+shared.receiver().onOutOfMemory(error);
+}
+
+@Override
         public void onBurstEnd() {}
 
         @Override

@@ -1,0 +1,88 @@
+package dev.multipaxos.transport.netty.client;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the bytes of the large responses that a client expects from all its groups together. A server disconnects a
+ * client whose responses overflow its queues. Each {@link ResponseWindow} reserves bytes here, and windows that must
+ * wait take turns. Guarded by the lock on the client's calls.
+ */
+final class ResponseBudget {
+    /** The initial limit, which fits into the queues of a server with default settings. */
+    private static final long LIMIT_MAX = 4 << 20;
+
+    private static final long LIMIT_MIN = 256 << 10;
+
+    /** A lowered limit grows by one byte for this many bytes received. */
+    private static final int RECOVERY_DIVISOR = 1_024;
+
+    private final Set<ResponseWindow> waiting = new LinkedHashSet<>();
+    private @Nullable ResponseWindow resumed;
+    private long limit = LIMIT_MAX;
+    private long reserved;
+    private long largeResponses;
+    private int lostConnections;
+
+    long limit() {
+        return limit;
+    }
+
+    long largeResponses() {
+        return largeResponses;
+    }
+
+    int lostConnections() {
+        return lostConnections;
+    }
+
+    /** Reserves bytes, or releases them if the number is negative. */
+    void reserve(long bytes) {
+        reserved += bytes;
+    }
+
+    /** Returns whether a window may send one more call. If not, {@link #resumeWaiting} resumes it later. */
+    boolean admit(ResponseWindow window) {
+        if ((waiting.isEmpty() || window == resumed) && hasCapacity(window)) {
+            return true;
+        }
+        waiting.add(window);
+        return false;
+    }
+
+    private boolean hasCapacity(ResponseWindow window) {
+        return reserved == 0 || reserved + window.expectedBytes() <= limit;
+    }
+
+    boolean isWaiting(ResponseWindow window) {
+        return waiting.contains(window);
+    }
+
+    /** Lets the waiting windows send, in order, until the budget is used up. */
+    void resumeWaiting(long now) {
+        for (int turns = waiting.size(); turns > 0; turns--) {
+            ResponseWindow next = waiting.iterator().next();
+            if (!hasCapacity(next)) {
+                return;
+            }
+            waiting.remove(next);
+            resumed = next;
+            next.resume(now);
+            resumed = null;
+        }
+    }
+
+    void onLargeResponse(int bytes) {
+        largeResponses++;
+        limit = Math.min(LIMIT_MAX, limit + bytes / RECOVERY_DIVISOR);
+    }
+
+    /** Lowers the limit if it may have been too high for the server, which does not report why it disconnects. */
+    void onConnectionLost() {
+        lostConnections++;
+        if (reserved > 0) {
+            limit = Math.max(LIMIT_MIN, limit / 2);
+        }
+    }
+}

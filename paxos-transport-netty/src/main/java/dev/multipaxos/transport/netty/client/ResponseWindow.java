@@ -1,0 +1,154 @@
+package dev.multipaxos.transport.netty.client;
+
+import java.util.function.LongConsumer;
+
+/**
+ * Limits how many commands or queries of one group are in flight, so that their responses fit into the {@link
+ * ResponseBudget}. The size of a response is predicted from the previous responses. Like TCP's congestion window, the
+ * limit shrinks by halves, and grows by one call per response. Guarded by the lock on the client's calls.
+ */
+final class ResponseWindow {
+    /** Calls with smaller responses never wait for the calls of other windows. */
+    private static final int LARGE_BYTES = 1_024;
+
+    /**
+     * The initial limit for commands. Unlike a query, a command cannot be repeated if the prediction was far too low,
+     * because the cluster evicts a session whose unacknowledged results are too large.
+     */
+    private static final int INITIAL_COMMANDS = 64;
+
+    /** The factor by which the predicted size grows if another connection is lost before any response arrives. */
+    private static final int SUSPICION_FACTOR = 8;
+
+    /** How long calls without a response are counted while the client receives no large responses at all. */
+    private static final long STALL_NANOS = 250_000_000;
+
+    /** How long calls without a response are counted while they may be queued after other large responses. */
+    private static final long STALL_NANOS_MAX = 2_000_000_000;
+
+    private final ResponseBudget budget;
+    private final LongConsumer sender;
+    private long limit;
+    private long peak; // the largest number of calls that were outstanding together
+    private int unanswered;
+private int inFlight;
+    private int generation; // only the calls that were sent in this generation count as in flight
+    private long recentBytes; // the size of the largest recent response
+    private long suspectedBytes; // the size that would explain the lost connections; 0 after a response
+    private long reserved;
+    private int seenLostConnections;
+    private long seenLargeResponses;
+    private boolean hasProgressed;
+    private long progressNanos;
+    private long clientProgressNanos;
+
+    private ResponseWindow(ResponseBudget budget, LongConsumer sender, long limit) {
+        this.budget = budget;
+        this.sender = sender;
+        this.limit = limit;
+    }
+
+    /** Creates a window. The sender receives the current time, and sends the calls that have waited for the budget. */
+    static ResponseWindow forCommands(ResponseBudget budget, LongConsumer sender) {
+        return new ResponseWindow(budget, sender, INITIAL_COMMANDS);
+    }
+
+    /** Creates a window like {@link #forCommands}, but without an initial limit. */
+    static ResponseWindow forQueries(ResponseBudget budget, LongConsumer sender) {
+        return new ResponseWindow(budget, sender, Integer.MAX_VALUE);
+    }
+
+    long expectedBytes() {
+        return Math.max(recentBytes, suspectedBytes);
+    }
+
+    /** {@return whether one more call may be sent} */
+    boolean admit() {
+        return admit(inFlight);
+    }
+
+    /** {@return whether one more call may be sent in addition to the given number of calls} */
+    boolean admit(long outstanding) {
+        peak = Math.max(peak, outstanding + 1);
+        return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(this));
+    }
+
+    void resume(long now) {
+        sender.accept(now);
+    }
+
+    /** {@return whether the window waits for the budget, and has no calls to which a server could respond} */
+    boolean isHeldBack() {
+        return !awaitsResponse() && budget.isWaiting(this);
+}
+
+boolean awaitsResponse() {
+return unanswered > 0;
+}
+
+    /** Counts a call that was sent, and returns the argument for {@link #leave}. */
+    int enter() {
+unanswered++;
+        if (inFlight++ == 0) {
+            hasProgressed = true;
+            seenLostConnections = budget.lostConnections();
+        }
+        updateReservation();
+        return generation;
+    }
+
+    /** Stops counting a call that is no longer in flight. */
+    void leave(int sentInGeneration) {
+unanswered--;
+        if (seenLostConnections != budget.lostConnections()) {
+            // The responses may have been so large that the server disconnected before the first one was complete.
+            seenLostConnections = budget.lostConnections();
+            suspectedBytes = Math.min(budget.limit(), Math.max(LARGE_BYTES, SUSPICION_FACTOR * suspectedBytes));
+        }
+        if (sentInGeneration == generation) {
+            inFlight--;
+        }
+        updateReservation();
+    }
+
+    void onResponse(int bytes) {
+        hasProgressed = true;
+        seenLostConnections = budget.lostConnections();
+        suspectedBytes = 0;
+        recentBytes = Math.max(bytes, recentBytes * 3 / 4);
+        if (bytes >= LARGE_BYTES) {
+            budget.onLargeResponse(bytes);
+        }
+        if (bytes >= LARGE_BYTES && (limit + 1) * bytes > budget.limit()) {
+            limit = Math.max(Math.max(1, budget.limit() / bytes), Math.min(limit, inFlight) / 2);
+        } else if (limit < Math.max(INITIAL_COMMANDS, 2 * peak)) {
+            limit++;
+        }
+        updateReservation();
+    }
+
+    /**
+     * Stops counting calls that get no response. Their group may have no quorum, or they may be waiting for a lock that
+     * only a later call releases. Called periodically.
+     */
+    void onTime(long now) {
+        if (hasProgressed || seenLargeResponses != budget.largeResponses()) {
+            seenLargeResponses = budget.largeResponses();
+            clientProgressNanos = now;
+        }
+        if (hasProgressed) {
+            hasProgressed = false;
+            progressNanos = now;
+        } else if (inFlight > 0 && (now - clientProgressNanos > STALL_NANOS || now - progressNanos > STALL_NANOS_MAX)) {
+            generation++;
+            inFlight = 0;
+            updateReservation();
+        }
+    }
+
+    private void updateReservation() {
+        long needed = expectedBytes() < LARGE_BYTES ? 0 : inFlight * expectedBytes();
+        budget.reserve(needed - reserved);
+        reserved = needed;
+    }
+}
