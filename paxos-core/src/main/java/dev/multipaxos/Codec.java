@@ -149,10 +149,10 @@ public interface Codec<T> {
                 return bytes;
             }
 
-@Override
-public boolean isCheap() {
-return true;
-}
+            @Override
+            public boolean isCheap() {
+                return true;
+            }
         };
     }
 }

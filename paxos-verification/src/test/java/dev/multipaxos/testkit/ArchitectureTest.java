@@ -65,6 +65,7 @@ class ArchitectureTest {
             RUNTIME,
             List.of(
                     "session",
+                    "memory",
                     "loop",
                     "store",
                     "checkpoint",

@@ -30,12 +30,24 @@ class FullHeapTest {
     @CsvSource({"node, apply", "host, apply", "node, application", "host, application"})
     void the_listener_is_notified(String kind, String filler, @TempDir Path directory) throws Exception {
         Path log = directory.resolve("log");
-        Process server = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx32m", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
-                Server.class.getName(), kind, filler, Ports.freeAddresses(1).get(0))
-                .redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        Process server = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx32m",
+                        "-XX:+UseG1GC",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Server.class.getName(),
+                        kind,
+                        filler,
+                        Ports.freeAddresses(1).get(0))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
         try {
-            assertThat(server.waitFor(2, TimeUnit.MINUTES)).as(Files.readString(log)).isTrue();
+            assertThat(server.waitFor(2, TimeUnit.MINUTES))
+                    .as(Files.readString(log))
+                    .isTrue();
             assertThat(server.exitValue()).as(Files.readString(log)).isEqualTo(NOTIFIED);
         } finally {
             server.destroyForcibly().waitFor();
@@ -50,7 +62,8 @@ class FullHeapTest {
             Class.forName("java.lang.Shutdown"); // Otherwise halt() would need memory.
             Server server = new Server();
             GroupHandle<Long, Long> group = server.start(args[0], Membership.of("1=" + args[2]));
-            group.propose(args[1].equals("apply") ? 1L : 0L, Duration.ofMinutes(1)).join();
+            group.propose(args[1].equals("apply") ? 1L : 0L, Duration.ofMinutes(1))
+                    .join();
             while (true) {
                 try {
                     fillHeap();
@@ -62,13 +75,25 @@ class FullHeapTest {
 
         private GroupHandle<Long, Long> start(String kind, Membership members) {
             if (kind.equals("node")) {
-                return PaxosNode.builder(this, Codec.int64(), Codec.int64()).member(1, members)
-                        .storage(new MemoryStorage()).transport(NettyTransport.tcp()).listener(this).start();
+                return PaxosNode.builder(this, Codec.int64(), Codec.int64())
+                        .member(1, members)
+                        .storage(new MemoryStorage())
+                        .transport(NettyTransport.tcp())
+                        .listener(this)
+                        .start();
             }
-            GroupType<Server, Long, Long> type = GroupType.of("filler", name -> this, Codec.int64(), Codec.int64());
-            return PaxosHost.builder().member(1, members).types(type).timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(1)))
-                    .storage(new MemoryStorage()).transport(NettyTransport.tcp()).listener(this).start()
-                    .create(type, "filler", 1).join();
+            GroupType<Server, Long, Long> type =
+                    GroupType.of("filler", name -> new Server(), Codec.int64(), Codec.int64());
+            return PaxosHost.builder()
+                    .member(1, members)
+                    .types(type)
+                    .timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(1)))
+                    .storage(new MemoryStorage())
+                    .transport(NettyTransport.tcp())
+                    .listener(this)
+                    .start()
+                    .create(type, "filler", 1)
+                    .join();
         }
 
         private static void fillHeap() {

@@ -37,9 +37,17 @@ class LargeResponsesTest {
     @ParameterizedTest
     @CsvSource({"true", "false"})
     void a_node_responds_to_all_calls(boolean reads) {
-        PaxosNode<Long, Long> node = PaxosNode.builder(new Echo(), Codec.int64(), PADDED).member(1, Membership.of("1=" + address))
-                .timing(TIMING).storage(new MemoryStorage()).transport(NettyTransport.tcp()).start();
-        try (node; PaxosClient<Long, Long> client = PaxosClient.builder(Codec.int64(), PADDED).servers(address).deadline(DEADLINE).start()) {
+        PaxosNode<Long, Long> node = PaxosNode.builder(new Echo(), Codec.int64(), PADDED)
+                .member(1, Membership.of("1=" + address))
+                .timing(TIMING)
+                .storage(new MemoryStorage())
+                .transport(NettyTransport.tcp())
+                .start();
+        try (node;
+                PaxosClient<Long, Long> client = PaxosClient.builder(Codec.int64(), PADDED)
+                        .servers(address)
+                        .deadline(DEADLINE)
+                        .start()) {
             callSmallThenLarge(List.of(client), reads);
         }
     }
@@ -48,9 +56,15 @@ class LargeResponsesTest {
     @CsvSource({"true", "false"})
     void groups_that_share_a_connection_respond_to_all_calls(boolean reads) {
         GroupType<Echo, Long, Long> type = GroupType.of("echo", name -> new Echo(), Codec.int64(), PADDED);
-        try (PaxosHost host = PaxosHost.builder().member(1, Membership.of("1=" + address)).types(type)
-                .timing(TIMING).storage(new MemoryStorage()).transport(NettyTransport.tcp()).start();
-                HostClient client = HostClient.builder().servers(address).deadline(DEADLINE).start()) {
+        try (PaxosHost host = PaxosHost.builder()
+                        .member(1, Membership.of("1=" + address))
+                        .types(type)
+                        .timing(TIMING)
+                        .storage(new MemoryStorage())
+                        .transport(NettyTransport.tcp())
+                        .start();
+                HostClient client =
+                        HostClient.builder().servers(address).deadline(DEADLINE).start()) {
             List<RemoteGroup<Long, Long>> groups = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
                 host.create(type, "echo-" + i, 1).join();

@@ -32,8 +32,8 @@ public final class ClientOutcomes {
     /** The maximum number of idle writers that are kept for reuse. */
     private static final int SPARES_MAX = 64;
 
-/** A flush wakes the loop at its end, and after this many bytes so that the mailbox does not overflow. */
-private static final int WAKE_BYTES = 64 << 10;
+    /** A flush wakes the loop at its end, and after this many bytes so that the mailbox does not overflow. */
+    private static final int WAKE_BYTES = 64 << 10;
 
     private final int gatheredBytesMax;
     private final int answerBytesMax;
@@ -137,7 +137,7 @@ private static final int WAKE_BYTES = 64 << 10;
         int bytes = answer.length() + RESULT_OVERHEAD_BYTES;
         if (connection.bytes + bytes > gatheredBytesMax) {
             send(connection);
-mailbox.wake();
+            mailbox.wake();
         }
         ResultsWriter results = connection.results;
         if (results == null) {
@@ -152,17 +152,17 @@ mailbox.wake();
     /** Passes the batched results to the event loop. */
     void flush() {
         int unannouncedBytes = 0;
-for (Connection connection : unflushed) {
-unannouncedBytes += connection.bytes;
-send(connection);
-if (unannouncedBytes >= WAKE_BYTES) {
-unannouncedBytes = 0;
-mailbox.wake();
-}
-}
-if (unannouncedBytes > 0) {
-mailbox.wake();
-}
+        for (Connection connection : unflushed) {
+            unannouncedBytes += connection.bytes;
+            send(connection);
+            if (unannouncedBytes >= WAKE_BYTES) {
+                unannouncedBytes = 0;
+                mailbox.wake();
+            }
+        }
+        if (unannouncedBytes > 0) {
+            mailbox.wake();
+        }
         unflushed.clear();
     }
 

@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.node.TransportThreadLoop;
-import dev.multipaxos.runtime.loop.OutOfMemoryGuard;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -16,6 +14,8 @@ import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
+import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -68,7 +68,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
     private final HostMonitor monitor;
-private final OutOfMemoryGuard guard;
+    private final OutOfMemoryGuard guard;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
@@ -80,7 +80,7 @@ private final OutOfMemoryGuard guard;
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
 
     private volatile @Nullable Thread thread; // The thread that runs the turns.
-private volatile long runningNanos;
+    private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
     private long beatNanos;
@@ -96,7 +96,7 @@ private volatile long runningNanos;
 
     HostLoop(HostAssembly parts) {
         this.parts = parts;
-this.guard = new OutOfMemoryGuard(this::stop, parts.settings().listener()::stopped);
+        this.guard = new OutOfMemoryGuard(this::stop, parts.settings().listener()::stopped);
         this.tickNanos = parts.timing().tick().toNanos();
         this.heartbeatNanos = tickNanos * parts.timing().heartbeatTicks();
         this.electionNanos = parts.timing().electionTimeout().toNanos();
@@ -138,20 +138,20 @@ this.guard = new OutOfMemoryGuard(this::stop, parts.settings().listener()::stopp
     }
 
     @Override
-public boolean isStopping() {
-return ending.get() != null;
-}
+    public boolean isStopping() {
+        return ending.get() != null;
+    }
 
-/** {@return whether the calling thread runs the turns} */
-boolean isOnThread() {
-return Thread.currentThread() == thread;
-}
+    /** {@return whether the calling thread runs the turns} */
+    boolean isOnThread() {
+        return Thread.currentThread() == thread;
+    }
 
-@Override
-public void turn() {
-if (thread == null) {
-thread = Thread.currentThread();
-}
+    @Override
+    public void turn() {
+        if (thread == null) {
+            thread = Thread.currentThread();
+        }
 
         try {
             readClock();
@@ -440,9 +440,9 @@ thread = Thread.currentThread();
 
     // ---- shutdown
 
-OutOfMemoryGuard guard() {
-return guard;
-}
+    OutOfMemoryGuard guard() {
+        return guard;
+    }
 
     /**
      * Stops the loop after this turn. Only the first call has an effect, and a null cause means a normal close. Any

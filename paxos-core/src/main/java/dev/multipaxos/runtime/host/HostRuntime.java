@@ -1,9 +1,5 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.spi.Transport;
-import dev.multipaxos.runtime.node.TransportThreadLoop;
-import java.util.function.Consumer;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
@@ -26,6 +22,7 @@ import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
+import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -38,10 +35,12 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
+import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.EncryptionStatus;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
@@ -55,6 +54,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +75,7 @@ public final class HostRuntime {
     private final NodeThreads threads;
     private final AtomicBoolean closing = new AtomicBoolean(); // Whether a thread was started to close the host.
     private volatile boolean sharesThread; // Whether the loop runs on the transport's thread.
-private boolean released; // guarded by this
+    private boolean released; // guarded by this
 
     private HostRuntime(HostAssembly parts) {
         this.parts = parts;
@@ -241,17 +241,20 @@ private boolean released; // guarded by this
         parts.workerPools().queries().begin(threads.forCallbacks("query"));
         parts.herald().begin(threads.forCallbacks("listener"));
         Consumer<Throwable> failed = loop.guard()::fail;
-parts.herald().onOutOfMemory(failed);
-Transport.Host shared = parts.transport().host();
-sharesThread = shared != null;
-Job turns = shared == null ? loop : new TransportThreadLoop(loop, parts.mailbox(), shared, parts.timing().tick().toNanos());
-List<Thread> all = new ArrayList<>();
+        parts.herald().onOutOfMemory(failed);
+        Transport.Host shared = parts.transport().host();
+        sharesThread = shared != null;
+        Job turns = shared == null
+                ? loop
+                : new TransportThreadLoop(
+                        loop, parts.mailbox(), shared, parts.timing().tick().toNanos());
+        List<Thread> all = new ArrayList<>();
         all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, failed));
         all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), failed));
         all.addAll(parts.workerPools().threads(parts.self(), failed));
         try {
             threads.run(all);
-loop.guard().begin(threads.forCallbacks("memory"));
+            loop.guard().begin(threads.forCallbacks("memory"));
         } catch (RuntimeException | Error e) {
             close();
             parts.transport().close();
@@ -322,7 +325,7 @@ loop.guard().begin(threads.forCallbacks("memory"));
      */
     public void close() {
         loop.guard().finish();
-loop.stop(null);
+        loop.stop(null);
         if (!threads.isJob() && !(sharesThread && loop.isOnThread())) {
             threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {

@@ -205,13 +205,13 @@ final class HostTransport implements Transport {
         }
 
         @Override
-public void onOutOfMemory(OutOfMemoryError error) {
-mailbox.add(loop -> {
-throw error;
-});
-}
+        public void onOutOfMemory(OutOfMemoryError error) {
+            mailbox.add(loop -> {
+                throw error;
+            });
+        }
 
-@Override
+        @Override
         public void onBurstEnd() {
             mailbox.wake();
         }

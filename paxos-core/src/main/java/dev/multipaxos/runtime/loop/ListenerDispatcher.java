@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.loop;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.spi.DiskSpace;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
@@ -36,11 +37,11 @@ public final class ListenerDispatcher implements NodeMeter {
     }
 
     /** See {@link ListenerQueue#onOutOfMemory}. */
-public void onOutOfMemory(Consumer<Throwable> handler) {
-queue.onOutOfMemory(handler);
-}
+    public void onOutOfMemory(Consumer<Throwable> handler) {
+        queue.onOutOfMemory(handler);
+    }
 
-/** See {@link ListenerQueue#finish}. */
+    /** See {@link ListenerQueue#finish}. */
     public void finish() {
         queue.finish();
     }
@@ -128,10 +129,10 @@ queue.onOutOfMemory(handler);
     }
 
     /** Like {@link #stopped(Throwable)}, but skips the listener if the guard has already notified it. */
-public void stopped(Throwable cause, OutOfMemoryGuard guard) {
-queue.dispatchLast(listener -> {
-meters.report(to -> to.stopped(cause));
-guard.notifyListener(cause);
-});
-}
+    public void stopped(Throwable cause, OutOfMemoryGuard guard) {
+        queue.dispatchLast(listener -> {
+            meters.report(to -> to.stopped(cause));
+            guard.notifyListener(cause);
+        });
+    }
 }

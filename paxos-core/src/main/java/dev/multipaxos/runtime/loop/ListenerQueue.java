@@ -30,7 +30,7 @@ public final class ListenerQueue<L> {
     private final NodeLog.@Nullable GroupLogContext logContext;
     private volatile @Nullable ThreadPoolExecutor thread;
     private volatile boolean dropping;
-private volatile Consumer<Throwable> outOfMemory = this::logThrown;
+    private volatile Consumer<Throwable> outOfMemory = this::logThrown;
 
     /**
      * Creates the queue.
@@ -61,11 +61,11 @@ private volatile Consumer<Throwable> outOfMemory = this::logThrown;
     }
 
     /** Sets the handler for an {@link OutOfMemoryError} in the listener. */
-public void onOutOfMemory(Consumer<Throwable> handler) {
-outOfMemory = handler;
-}
+    public void onOutOfMemory(Consumer<Throwable> handler) {
+        outOfMemory = handler;
+    }
 
-/** Stops accepting events. The thread ends after it has delivered the queued events. */
+    /** Stops accepting events. The thread ends after it has delivered the queued events. */
     public void finish() {
         ThreadPoolExecutor by = thread;
         if (by != null) {
@@ -126,8 +126,8 @@ outOfMemory = handler;
         try {
             InterruptFlag.isolate(() -> event.accept(listener));
         } catch (OutOfMemoryError e) {
-outOfMemory.accept(e);
-} catch (Throwable thrown) { // an application bug, which must not stop the node or host
+            outOfMemory.accept(e);
+        } catch (Throwable thrown) { // an application bug, which must not stop the node or host
             logThrown(thrown);
         }
     }

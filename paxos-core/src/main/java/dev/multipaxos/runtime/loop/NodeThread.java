@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import java.util.function.Consumer;
 
 /**
@@ -10,7 +11,7 @@ public final class NodeThread extends Thread {
 
     private static final Consumer<Job> END = Job::ended; // allocated before the heap can be full
 
-private final Job job;
+    private final Job job;
     private final Consumer<Throwable> failed;
 
     /**

@@ -122,7 +122,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
 
     /** Processes all pending events and runs the work that is due. */
     @Override
-public void turn() {
+    public void turn() {
         if (thread == null) {
             thread = Thread.currentThread();
         }
@@ -169,7 +169,7 @@ public void turn() {
     }
 
     @Override
-public boolean isStopping() {
+    public boolean isStopping() {
         return stopping;
     }
 

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.runtime.loop.OutOfMemoryGuard;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
@@ -23,6 +22,7 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -70,7 +70,7 @@ public final class NodeRuntime<C, R> {
     private final NodeLoop loop;
     private final NodeThreads threads;
     private final Callbacks callbacks;
-private final OutOfMemoryGuard guard;
+    private final OutOfMemoryGuard guard;
     private final ListenerDispatcher listenerDispatcher;
     private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
     private boolean released; // guarded by this
@@ -93,7 +93,7 @@ private final OutOfMemoryGuard guard;
                 settings.node(), settings.stateMachine().getClass().getClassLoader());
         this.callbacks = environment.callbacks();
         this.listenerDispatcher = environment.listener();
-this.guard = new OutOfMemoryGuard(this::fail, settings.listener()::stopped);
+        this.guard = new OutOfMemoryGuard(this::fail, settings.listener()::stopped);
     }
 
     /**
@@ -131,8 +131,8 @@ this.guard = new OutOfMemoryGuard(this::fail, settings.listener()::stopped);
         environment.queryThreads().begin(threads.forCallbacks("query"));
         listenerDispatcher.begin(threads.forCallbacks("listener"));
         listenerDispatcher.onOutOfMemory(guard::fail);
-threads.run(threads(settings.transport().host(), guard::fail));
-guard.begin(threads.forCallbacks("memory"));
+        threads.run(threads(settings.transport().host(), guard::fail));
+        guard.begin(threads.forCallbacks("memory"));
     }
 
     /** Starts accepting connections, and connects to the peers. */
@@ -213,8 +213,8 @@ guard.begin(threads.forCallbacks("memory"));
             } else {
                 LOG.error("node {} stops: {}", settings.node(), ReplacedJar.reason(cause), cause);
             }
-            }
-loop.finish(); // An earlier call may have run out of memory while logging.
+        }
+        loop.finish(); // An earlier call may have run out of memory while logging.
     }
 
     /**
@@ -255,7 +255,7 @@ loop.finish(); // An earlier call may have run out of memory while logging.
             transferBeforeClose();
         }
         guard.finish();
-group.beginStop(null);
+        group.beginStop(null);
         loop.finish();
         if (!threads.isJob() && !loop.isOnThread()) {
             threads.release(threads.awaitEnd(), this::release);

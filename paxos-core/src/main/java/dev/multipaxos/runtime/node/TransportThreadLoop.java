@@ -14,17 +14,16 @@ import org.jspecify.annotations.Nullable;
  * handoff. The thread that runs this job only waits for the loop to end, and then performs the shutdown.
  */
 public final class TransportThreadLoop implements Job {
-/** The event loop of a node or host. */
-public interface Loop extends Job {
-void turn();
+    /** The event loop of a node or host. */
+    public interface Loop extends Job {
+        void turn();
 
-/** {@return whether the loop must not run another turn} */
-boolean isStopping();
-}
+        /** {@return whether the loop must not run another turn} */
+        boolean isStopping();
+    }
 
-/** The maximum time spent in turns before the transport gets to poll its connections. */
-private static final long BUSY_NANOS_MAX = 2_000_000;
-
+    /** The maximum time spent in turns before the transport gets to poll its connections. */
+    private static final long BUSY_NANOS_MAX = 2_000_000;
 
     /** The interval for checking whether the application has closed the transport. */
     private static final long POLL_SECONDS = 1;
@@ -35,10 +34,10 @@ private static final long BUSY_NANOS_MAX = 2_000_000;
     private final long tickNanos;
     private final Runnable turns = this::turn; // allocated once, not per turn
     private final Runnable resume = this::resume;
-private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
+    private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch over = new CountDownLatch(1);
     private @Nullable Throwable thrown; // written before the latch is released
-private long busyNanos; // owned by the transport's thread
+    private long busyNanos; // owned by the transport's thread
 
     /**
      * Creates the job. Turns begin with {@link #step}.
@@ -93,28 +92,28 @@ private long busyNanos; // owned by the transport's thread
     }
 
     private void resume() {
-busyNanos = 0;
-if (due.get()) {
-turn();
-}
-}
+        busyNanos = 0;
+        if (due.get()) {
+            turn();
+        }
+    }
 
-private void turn() {
-if (busyNanos > BUSY_NANOS_MAX) {
-due.set(true); // resume() is scheduled, and runs this turn
-return;
-}
-if (over.getCount() == 0) {
+    private void turn() {
+        if (busyNanos > BUSY_NANOS_MAX) {
+            due.set(true); // resume() is scheduled, and runs this turn
+            return;
+        }
+        if (over.getCount() == 0) {
             return;
         }
         due.set(false); // before draining the mailbox, so that a later event schedules another turn
         try {
             long begun = System.nanoTime();
-OutOfLine.run(loop::turn);
-busyNanos += System.nanoTime() - begun;
-if (busyNanos > BUSY_NANOS_MAX) {
-host.executeAfterIo(resume);
-}
+            OutOfLine.run(loop::turn);
+            busyNanos += System.nanoTime() - begun;
+            if (busyNanos > BUSY_NANOS_MAX) {
+                host.executeAfterIo(resume);
+            }
         } catch (Throwable failure) { // rethrown by the waiting thread
             thrown = failure;
         }

@@ -142,13 +142,13 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     @Override
-public void onOutOfMemory(OutOfMemoryError error) {
-mailbox.add(loop -> {
-throw error;
-});
-}
+    public void onOutOfMemory(OutOfMemoryError error) {
+        mailbox.add(loop -> {
+            throw error;
+        });
+    }
 
-@Override
+    @Override
     public void onBurstEnd() {
         mailbox.wake();
     }

@@ -176,14 +176,14 @@ public final class EarlyTransport implements Transport {
         }
 
         @Override
-public void onOutOfMemory(OutOfMemoryError error) {
-Receiver now = receiver;
-if (now != null) {
-now.onOutOfMemory(error);
-}
-}
+        public void onOutOfMemory(OutOfMemoryError error) {
+            Receiver now = receiver;
+            if (now != null) {
+                now.onOutOfMemory(error);
+            }
+        }
 
-@Override
+        @Override
         public void onBurstEnd() {
             Receiver now = receiver;
             if (now != null) {

@@ -75,10 +75,10 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     private int submissions;
 
     /** The window that counts the call while it is in flight; otherwise null. */
-private @Nullable ResponseWindow window;
+    private @Nullable ResponseWindow window;
 
-private int windowGeneration;
-private int tries;
+    private int windowGeneration;
+    private int tries;
 
     private boolean isUnconfirmed;
     private long unconfirmedSinceNanos;
@@ -155,30 +155,30 @@ private int tries;
     }
 
     /** {@return whether the server may hold the call until there is news} Flow control ignores such calls. */
-boolean isLongPoll() {
-return isWatch() || isFeed();
-}
+    boolean isLongPoll() {
+        return isWatch() || isFeed();
+    }
 
-private void leaveWindow() {
-if (window != null) {
-window.leave(windowGeneration);
-window = null;
-}
-}
+    private void leaveWindow() {
+        if (window != null) {
+            window.leave(windowGeneration);
+            window = null;
+        }
+    }
 
-@Override
-void end(@Nullable Throwable why) {
-leaveWindow();
-super.end(why);
-}
+    @Override
+    void end(@Nullable Throwable why) {
+        leaveWindow();
+        super.end(why);
+    }
 
-/** Records that the call was sent. */
+    /** Records that the call was sent. */
     void markSent(long inFrame, long nowNanos, ResponseWindow through) {
-leaveWindow();
-if (!isLongPoll()) {
-window = through;
-windowGeneration = through.enter();
-}
+        leaveWindow();
+        if (!isLongPoll()) {
+            window = through;
+            windowGeneration = through.enter();
+        }
         frame = inFrame;
         inFlight = true;
         submissions++;
@@ -202,7 +202,7 @@ windowGeneration = through.enter();
 
     /** Records that the last submission was refused and will never take effect. */
     void refused() {
-leaveWindow();
+        leaveWindow();
         inFlight = false;
         frame = 0;
         submissions--;
@@ -210,7 +210,7 @@ leaveWindow();
 
     /** Marks the call for resending after no response arrived. The last submission may still take effect. */
     void lost() {
-leaveWindow();
+        leaveWindow();
         inFlight = false;
     }
 
@@ -281,9 +281,9 @@ leaveWindow();
                 bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
             }
             if (window != null) {
-window.onResponse(encoded.length());
-}
-answer = encoded;
+                window.onResponse(encoded.length());
+            }
+            answer = encoded;
             end(null);
         }
     }

@@ -136,9 +136,9 @@ public final class ClientRuntime {
             }
         }
         if (!closed) {
-connector.responses().resumeWaiting(now);
-}
-cluster.flush();
+            connector.responses().resumeWaiting(now);
+        }
+        cluster.flush();
     }
 
     private void sweepSoon() {

@@ -31,7 +31,7 @@ public final class CommandCalls {
 
     private final Route link;
     private final SubmitFrames frames;
-private final ResponseWindow window;
+    private final ResponseWindow window;
     private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
 
     private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
@@ -56,7 +56,7 @@ private final ResponseWindow window;
     private @Nullable Runnable onSessionClosed;
 
     CommandCalls(Route link, SubmitFrames frames, ResponseWindow window) {
-this.window = window;
+        this.window = window;
         this.link = link;
         this.frames = frames;
     }
@@ -84,19 +84,19 @@ this.window = window;
             for (long sequence = session.floor(); sequence < session.next(); sequence++) {
                 ClientCall<?> call = session.find(sequence);
                 if (call == null || call.isInFlight()) {
-continue;
-}
-if (!window.admit()) {
-resend = true;
-return endFrame();
-}
-if (!send(call, now)) {
+                    continue;
+                }
+                if (!window.admit()) {
+                    resend = true;
+                    return endFrame();
+                }
+                if (!send(call, now)) {
                     return false;
                 }
             }
         }
         // The cluster keeps all results from the floor on, so they all count.
-while (session.hasCapacity() && !waiting.isEmpty() && window.admit(session.next() - session.floor())) {
+        while (session.hasCapacity() && !waiting.isEmpty() && window.admit(session.next() - session.floor())) {
             ClientCall<?> call = waiting.remove();
             call.numbered(session.next());
             session.add(call);

@@ -43,10 +43,10 @@ public final class Connector {
     }
 
     ResponseBudget responses() {
-return responses;
-}
+        return responses;
+    }
 
-public long nanoTime() {
+    public long nanoTime() {
         return loops.nanoTime();
     }
 

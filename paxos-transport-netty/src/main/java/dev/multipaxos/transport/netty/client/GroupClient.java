@@ -18,9 +18,9 @@ public final class GroupClient {
     private final Locator locator;
     private final Connector connector;
     private final ResponseWindow commandWindow;
-private final ResponseWindow queryWindow;
-private final ResponseWindow nearestWindow;
-private final QueryCalls queries;
+    private final ResponseWindow queryWindow;
+    private final ResponseWindow nearestWindow;
+    private final QueryCalls queries;
     private final QueryCalls nearestReads;
     private final @Nullable MembersCalls membershipCalls;
     private CommandCalls commands;
@@ -38,9 +38,9 @@ private final QueryCalls queries;
     public GroupClient(Locator locator, Connector connector) {
         this.locator = locator;
         this.connector = connector;
-this.commandWindow = ResponseWindow.forCommands(connector.responses(), this::send);
-this.queryWindow = ResponseWindow.forQueries(connector.responses(), this::send);
-this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send);
+        this.commandWindow = ResponseWindow.forCommands(connector.responses(), this::send);
+        this.queryWindow = ResponseWindow.forQueries(connector.responses(), this::send);
+        this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send);
         this.commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow);
         this.queries = new QueryCalls(locator.leader(), connector, queryWindow);
         this.nearestReads = new QueryCalls(locator.nearest(), connector, nearestWindow);
@@ -196,12 +196,12 @@ this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send
     void onTime(long now) {
         long retryNanos = connector.retryNanos();
         commands.onTime(now, retryNanos);
-commandWindow.onTime(now);
-queryWindow.onTime(now);
-nearestWindow.onTime(now);
-if (isHeldBack()) {
-restartWait();
-}
+        commandWindow.onTime(now);
+        queryWindow.onTime(now);
+        nearestWindow.onTime(now);
+        if (isHeldBack()) {
+            restartWait();
+        }
         long silentNanos = Math.max(
                 needsLeader() ? silentNanos(now) : 0, membershipCalls == null ? 0 : membershipCalls.silentNanos(now));
         if ((locator.leader().isConnected() || locator.isLocating())
@@ -212,12 +212,14 @@ restartWait();
     }
 
     /** {@return whether the leader is silent only because flow control has let no call through} */
-private boolean isHeldBack() {
-return !locator.isLocating() && (commandWindow.isHeldBack() || queryWindow.isHeldBack())
-&& !commandWindow.awaitsResponse() && !queryWindow.awaitsResponse();
-}
+    private boolean isHeldBack() {
+        return !locator.isLocating()
+                && (commandWindow.isHeldBack() || queryWindow.isHeldBack())
+                && !commandWindow.awaitsResponse()
+                && !queryWindow.awaitsResponse();
+    }
 
-/** Fails the calls whose deadline has passed. */
+    /** Fails the calls whose deadline has passed. */
     void expire(long now) {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
         commands.removeIf(expires);

@@ -28,14 +28,14 @@ public final class QueryCalls {
     private final Route link;
     private final SubmitFrames frames;
     private final Connector connector;
-private final ResponseWindow window;
+    private final ResponseWindow window;
     private final ArrayDeque<ClientCall<?>> waiting =
             new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
 
     QueryCalls(Route link, Connector connector, ResponseWindow window) {
-this.window = window;
+        this.window = window;
         this.link = link;
         this.frames = connector.frames();
         this.connector = connector;
@@ -63,11 +63,11 @@ this.window = window;
     }
 
     /** {@return whether the queries wait for flow control, and not for a member} */
-public boolean isHeldBack() {
-return window.isHeldBack();
-}
+    public boolean isHeldBack() {
+        return window.isHeldBack();
+    }
 
-void add(ClientCall<?> query) {
+    void add(ClientCall<?> query) {
         waiting.add(query);
     }
 
@@ -84,9 +84,9 @@ void add(ClientCall<?> query) {
                 continue;
             }
             if (!query.isLongPoll() && !window.admit()) {
-return;
-}
-long frame = frames.id();
+                return;
+            }
+            long frame = frames.id();
             if (!frames.send(
                     link, known(query.terms(link.hostedGroup())), query.known, query.payload, query.isFeed())) {
                 return;

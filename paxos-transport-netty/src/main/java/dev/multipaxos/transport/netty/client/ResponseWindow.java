@@ -15,7 +15,7 @@ final class ResponseWindow {
      * The initial limit for commands. Unlike a query, a command cannot be repeated if the prediction was far too low,
      * because the cluster evicts a session whose unacknowledged results are too large.
      */
-    private static final int INITIAL_COMMANDS = 64;
+    private static final int INITIAL_COMMANDS = 100;
 
     /** The factor by which the predicted size grows if another connection is lost before any response arrives. */
     private static final int SUSPICION_FACTOR = 8;
@@ -31,7 +31,7 @@ final class ResponseWindow {
     private long limit;
     private long peak; // the largest number of calls that were outstanding together
     private int unanswered;
-private int inFlight;
+    private int inFlight;
     private int generation; // only the calls that were sent in this generation count as in flight
     private long recentBytes; // the size of the largest recent response
     private long suspectedBytes; // the size that would explain the lost connections; 0 after a response
@@ -80,15 +80,15 @@ private int inFlight;
     /** {@return whether the window waits for the budget, and has no calls to which a server could respond} */
     boolean isHeldBack() {
         return !awaitsResponse() && budget.isWaiting(this);
-}
+    }
 
-boolean awaitsResponse() {
-return unanswered > 0;
-}
+    boolean awaitsResponse() {
+        return unanswered > 0;
+    }
 
     /** Counts a call that was sent, and returns the argument for {@link #leave}. */
     int enter() {
-unanswered++;
+        unanswered++;
         if (inFlight++ == 0) {
             hasProgressed = true;
             seenLostConnections = budget.lostConnections();
@@ -99,7 +99,7 @@ unanswered++;
 
     /** Stops counting a call that is no longer in flight. */
     void leave(int sentInGeneration) {
-unanswered--;
+        unanswered--;
         if (seenLostConnections != budget.lostConnections()) {
             // The responses may have been so large that the server disconnected before the first one was complete.
             seenLostConnections = budget.lostConnections();

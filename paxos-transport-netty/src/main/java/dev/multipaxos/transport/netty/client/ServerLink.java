@@ -339,7 +339,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     public void onClosed(ServerConnection gone) {
         if (admitted != null) {
             connector.responses().onConnectionLost();
-servers.failed(gone.server());
+            servers.failed(gone.server());
             lastError = gone.server() + ": the connection was lost";
         }
         writeQueue.disconnected(gone.channel());

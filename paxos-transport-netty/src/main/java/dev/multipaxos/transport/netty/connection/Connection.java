@@ -118,9 +118,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     public abstract void onClosed(Channel channel, boolean wasAdmitted);
 
     /** Called before the connection is closed because heap or direct memory has run out. */
-public void onOutOfMemory(OutOfMemoryError error) {}
+    public void onOutOfMemory(OutOfMemoryError error) {}
 
-/** Logs a warning about the peer's misbehaviour. */
+    /** Logs a warning about the peer's misbehaviour. */
     public abstract void logWarning(String message);
 
     /** {@return the peer's address, for messages} */
@@ -381,10 +381,11 @@ public void onOutOfMemory(OutOfMemoryError error) {}
             LOG.debug("connection with {} broke: {}", remote, cause.toString());
         } else {
             // The JVM throws the same error if it cannot start a thread, which is no reason to stop.
-if (cause instanceof OutOfMemoryError error && !String.valueOf(error.getMessage()).contains("native thread")) {
-onOutOfMemory(error);
-}
-LOG.error("failed to handle data from {}; closing its connection", remote, cause);
+            if (cause instanceof OutOfMemoryError error
+                    && !String.valueOf(error.getMessage()).contains("native thread")) {
+                onOutOfMemory(error);
+            }
+            LOG.error("failed to handle data from {}; closing its connection", remote, cause);
         }
         closeNow(context.channel());
     }

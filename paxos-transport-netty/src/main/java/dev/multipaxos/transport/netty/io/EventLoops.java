@@ -137,15 +137,15 @@ public final class EventLoops implements AutoCloseable {
             }
 
             @Override
-public void executeAfterIo(Runnable task) {
-try {
-first.schedule(task, 0, TimeUnit.NANOSECONDS); // Netty collects the due tasks once per poll.
-} catch (RejectedExecutionException e) {
-LOG.debug("the transport is closed: {}", e.getMessage());
-}
-}
+            public void executeAfterIo(Runnable task) {
+                try {
+                    first.schedule(task, 0, TimeUnit.NANOSECONDS); // Netty collects the due tasks once per poll.
+                } catch (RejectedExecutionException e) {
+                    LOG.debug("the transport is closed: {}", e.getMessage());
+                }
+            }
 
-@Override
+            @Override
             public Runnable repeat(Runnable task, long everyNanos) {
                 Future<?> runs = first.scheduleAtFixedRate(task, 0, everyNanos, TimeUnit.NANOSECONDS);
                 return () -> runs.cancel(false);

@@ -150,11 +150,11 @@ public final class AcceptedConnection extends Connection {
     }
 
     @Override
-public void onOutOfMemory(OutOfMemoryError error) {
-receiver.onOutOfMemory(error);
-}
+    public void onOutOfMemory(OutOfMemoryError error) {
+        receiver.onOutOfMemory(error);
+    }
 
-@Override
+    @Override
     public void onBurstEnd() {
         receiver.onBurstEnd();
     }

@@ -363,11 +363,11 @@ public final class PeerLink {
         }
 
         @Override
-public void onOutOfMemory(OutOfMemoryError error) {
-shared.receiver().onOutOfMemory(error);
-}
+        public void onOutOfMemory(OutOfMemoryError error) {
+            shared.receiver().onOutOfMemory(error);
+        }
 
-@Override
+        @Override
         public void onBurstEnd() {}
 
         @Override

@@ -232,6 +232,10 @@ class ClientSessionEndTest {
     void commands_that_wait_for_the_window_run_once_in_the_next_session(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
+            for (int i = 0; i < 2 * Limits.SESSION_WINDOW; i++) {
+                ClientCall<Object> unused = client.propose("raises the limit of flow control " + i);
+            }
+            client.settle();
             client.cluster.responds = false;
             List<ClientCall<Object>> calls = IntStream.range(0, Limits.SESSION_WINDOW + 10)
                     .mapToObj(i -> client.propose("command " + i))

@@ -209,9 +209,9 @@ final class NearestHostRoute implements Route {
     }
 
     void onTime(long now) {
-if (reads().isHeldBack()) {
-awaitsResponse = false;
-}
+        if (reads().isHeldBack()) {
+            awaitsResponse = false;
+        }
         if (raceNumber != 0 && (now - racedNanos > connector.retryNanos() || (host == 0 && reads().isEmpty()))) {
             giveUp();
         }

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.loop;
+package dev.multipaxos.runtime.memory;
 
 import java.lang.ref.SoftReference;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.loop;
+package dev.multipaxos.runtime.memory;
 
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
@@ -47,7 +47,7 @@ public final class OutOfMemoryGuard {
     }
 
     /** Runs a step of the shutdown, and retries it for a while if it runs out of memory. */
-    static <T> void retry(Consumer<T> step, T argument) {
+    public static <T> void retry(Consumer<T> step, T argument) {
         for (int attempt = 1; ; attempt++) {
             try {
                 step.accept(argument);
