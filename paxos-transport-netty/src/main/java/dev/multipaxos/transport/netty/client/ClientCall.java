@@ -210,8 +210,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     /** Marks the call for resending after no response arrived. The last submission may still take effect. */
     void lost() {
-        leaveWindow();
         inFlight = false;
+        leaveWindow();
     }
 
     @Override
