@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import java.util.function.Consumer;
 
 /**
@@ -7,6 +8,8 @@ import java.util.function.Consumer;
  * the thread is using.
  */
 public final class NodeThread extends Thread {
+
+    private static final Consumer<Job> END = Job::ended; // allocated before the heap can be full
 
     private final Job job;
     private final Consumer<Throwable> failed;
@@ -47,6 +50,6 @@ public final class NodeThread extends Thread {
         } catch (Throwable thrown) { // disk, state machine or invariant failure: unsafe to continue
             failed.accept(thrown);
         }
-        job.ended();
+        OutOfMemoryGuard.retry(END, job);
     }
 }

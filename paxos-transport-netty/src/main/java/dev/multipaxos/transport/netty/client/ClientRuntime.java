@@ -135,6 +135,9 @@ public final class ClientRuntime {
                 group.send(now);
             }
         }
+        if (!closed) {
+            connector.responses().resumeWaiting(now);
+        }
         cluster.flush();
     }
 

@@ -19,6 +19,7 @@ public final class Connector {
     private final EventLoop loop;
     private final Resolver resolver;
     private final SubmitFrames frames;
+    private final ResponseBudget responses = new ResponseBudget();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         this.settings = settings;
@@ -39,6 +40,10 @@ public final class Connector {
     /** {@return the frame builder that all connections share, so that no frame id is used twice} */
     SubmitFrames frames() {
         return frames;
+    }
+
+    ResponseBudget responses() {
+        return responses;
     }
 
     public long nanoTime() {

@@ -338,6 +338,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     @Override
     public void onClosed(ServerConnection gone) {
         if (admitted != null) {
+            connector.responses().onConnectionLost();
             servers.failed(gone.server());
             lastError = gone.server() + ": the connection was lost";
         }
