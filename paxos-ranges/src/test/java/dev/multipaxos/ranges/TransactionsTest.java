@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -105,6 +106,25 @@ class TransactionsTest {
     }
 
     @Test
+void the_examples_of_the_guide_work() {
+ Table<String, Long> accounts = servers.numbers("guide");
+ accounts.put("alice", 100L);
+ ranges.transact(tx -> {
+     tx.require(accounts, "alice", 30);
+     tx.add(accounts, "alice", -30);
+     tx.add(accounts, "zoe", 30);
+     return null;
+ });
+ CompletableFuture<Void> doubled = ranges.transactAsync(tx -> {
+     var balances = tx.getAll(accounts, List.of("alice", "zoe"));
+     return balances.thenAccept(all -> all.forEach((name, value) -> tx.put(accounts, name, 2 * value)));
+ });
+ doubled.join();
+
+ assertThat(List.of(accounts.get("alice"), accounts.get("zoe"))).containsExactly(Optional.of(140L), Optional.of(60L));
+}
+
+@Test
     void an_addition_to_a_value_that_is_no_number_fails() {
         ranges.table("text", Codec.utf8(), Codec.utf8()).put("a", "12");
 

@@ -27,7 +27,6 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -327,8 +326,6 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         Throwable cause = StoreFailedException.unwrap(thrown);
         if (cause instanceof OutOfMemoryError error) {
             throw error;
-        } else if (cause instanceof RuntimeException wrapper && OutOfMemoryGuard.isOutOfMemory(wrapper)) {
-            throw wrapper;
         } else if (isStopped) {
             return;
         } else if (cause instanceof PaxosException.StorageRefused refused

@@ -46,6 +46,11 @@ public final class Messages {
             }
 
             @Override
+ public boolean isCheap() {
+ return true;
+}
+
+@Override
             public T decode(Bytes bytes) {
                 T message;
                 try {
