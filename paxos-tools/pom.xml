@@ -21,6 +21,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-ranges</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-storage</artifactId>
     </dependency>
     <dependency>

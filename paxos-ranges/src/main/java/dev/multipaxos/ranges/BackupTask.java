@@ -1,6 +1,7 @@
 package dev.multipaxos.ranges;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.backup.BackupWriter;
 import dev.multipaxos.ranges.client.BackupPins;
@@ -46,7 +47,9 @@ final class BackupTask implements AutoCloseable {
     /** Chooses the timestamp. It stays readable until this task is closed. */
     void pin() {
         routes = ranges.await(pins::acquire, false);
-        if (ranges.await(() -> read(Span.of(RestoreTask.MARKER), ATTEMPTS), false).value().isPresent()) {
+        if (ranges.await(() -> read(Span.of(RestoreTask.MARKER), ATTEMPTS), false)
+                .value()
+                .isPresent()) {
             throw new PaxosException.NotExecuted("the cluster has an unfinished restore, so its data is incomplete."
                     + " Wait for the restore, or repeat it if it has failed");
         }
@@ -54,7 +57,8 @@ final class BackupTask implements AutoCloseable {
 
     RangesBackup copyTo(BackupWriter writer) throws IOException {
         long timestamp = pins.view().timestamp();
-        writer.begin(pins.id(), timestamp, routes.stream().map(BackupTask::section).toList());
+        writer.begin(
+                pins.id(), timestamp, routes.stream().map(BackupTask::section).toList());
         Iterator<Integer> waiting = sectionsByUrgency();
         Queue<PendingRead> reads = new ArrayDeque<>();
         while (waiting.hasNext() || !reads.isEmpty()) {
@@ -71,15 +75,23 @@ final class BackupTask implements AutoCloseable {
             } else {
                 reads.add(new PendingRead(oldest.section(), rest, read(rest, ATTEMPTS)));
             }
-            writer.add(Chunk.newBuilder().setSection(oldest.section()).addAllEntries(entries(page)).build());
+            writer.add(Chunk.newBuilder()
+                    .setSection(oldest.section())
+                    .addAllEntries(entries(page))
+                    .build());
         }
         return RangesBackup.of(timestamp, writer.finish(), routes.size());
     }
 
     /** The ranges with the most overwritten bytes come first, because their pins are the most costly to keep. */
     private Iterator<Integer> sectionsByUrgency() {
-        long[] overwritten = routes.stream().mapToLong(route -> pins.overwrittenBytes(route.getRange())).toArray();
-        return IntStream.range(0, routes.size()).boxed().sorted(Comparator.comparingLong(section -> -overwritten[section])).iterator();
+        long[] overwritten = routes.stream()
+                .mapToLong(route -> pins.overwrittenBytes(route.getRange()))
+                .toArray();
+        return IntStream.range(0, routes.size())
+                .boxed()
+                .sorted(Comparator.comparingLong(section -> -overwritten[section]))
+                .iterator();
     }
 
     private CompletableFuture<Page> read(Span keys, int attempts) {
@@ -100,12 +112,18 @@ final class BackupTask implements AutoCloseable {
     }
 
     private static Section section(Route route) {
-        return Section.newBuilder().setStart(route.getKeys().getStart()).setPinned(route.getPinned()).build();
+        return Section.newBuilder()
+                .setStart(route.getKeys().getStart())
+                .setPinned(route.getPinned())
+                .build();
     }
 
     static List<KeyValue> entries(Page page) {
         return page.versions().stream()
-                .map(version -> KeyValue.newBuilder().setKey(version.getKey()).setValue(version.getValue()).build())
+                .map(version -> KeyValue.newBuilder()
+                        .setKey(version.getKey())
+                        .setValue(version.getValue())
+                        .build())
                 .toList();
     }
 

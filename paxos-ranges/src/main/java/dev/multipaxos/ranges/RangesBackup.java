@@ -34,10 +34,14 @@ public record RangesBackup(Instant timestamp, long keys, long bytes, int ranges)
     }
 
     static RangesBackup of(BackupReader.Contents contents) {
-        return of(contents.header().getTimestamp(), contents.totals(), contents.sections().size());
+        return of(
+                contents.header().getTimestamp(),
+                contents.totals(),
+                contents.sections().size());
     }
 
     static RangesBackup of(long micros, Trailer totals, int ranges) {
-        return new RangesBackup(Instant.EPOCH.plus(micros, ChronoUnit.MICROS), totals.getKeys(), totals.getBytes(), ranges);
+        return new RangesBackup(
+                Instant.EPOCH.plus(micros, ChronoUnit.MICROS), totals.getKeys(), totals.getBytes(), ranges);
     }
 }

@@ -67,9 +67,10 @@ final class RestoreTask {
     }
 
     /** Writes the marker, unless an earlier restore of this backup has left it. */
-    void mark() {
-        ByteString own = ByteString.copyFromUtf8("backup " + Long.toHexString(contents.header().getId()) + " from "
-                + RangesBackup.of(contents).timestamp());
+    private void mark() {
+        ByteString own = ByteString.copyFromUtf8(
+                "backup " + Long.toHexString(contents.header().getId()) + " from "
+                        + RangesBackup.of(contents).timestamp());
         if (transact(this::marker).isEmpty()) {
             checkEmpty();
         }
@@ -81,8 +82,8 @@ final class RestoreTask {
             return marker;
         });
         if (!found.equals(own)) {
-            throw new PaxosException.NotExecuted("the cluster has an unfinished restore of " + Span.show(found) + ", but "
-                    + file + " is another backup. Repeat that restore, or restore into a new cluster");
+            throw new PaxosException.NotExecuted("the cluster has an unfinished restore of " + Span.show(found)
+                    + ", but " + file + " is another backup. Repeat that restore, or restore into a new cluster");
         }
     }
 
@@ -137,7 +138,8 @@ final class RestoreTask {
     }
 
     private void copy() throws IOException {
-        ExecutorService writers = Executors.newFixedThreadPool(PARALLEL_WRITES, work -> new Thread(work, "paxos-ranges-restore"));
+        ExecutorService writers =
+                Executors.newFixedThreadPool(PARALLEL_WRITES, work -> new Thread(work, "paxos-ranges-restore"));
         try (BackupReader reader = new BackupReader(file)) {
             if (!reader.begin().equals(contents.header())) {
                 throw new IOException("the file was replaced during the restore");
@@ -161,11 +163,12 @@ final class RestoreTask {
     }
 
     /**
-     * Writes a chunk only if its span is empty. A repeated restore therefore skips finished chunks, and a delayed commit
-     * of an interrupted restore cannot overwrite later writes of the application.
+     * Writes a chunk only if its span is empty. A repeated restore therefore skips finished chunks, and a delayed
+     * commit of an interrupted restore cannot overwrite later writes of the application.
      */
     private void write(List<KeyValue> entries) {
-        Span keys = Span.of(entries.get(entries.size() - 1).getKey()).from(entries.get(0).getKey());
+        Span keys = Span.of(entries.get(entries.size() - 1).getKey())
+                .from(entries.get(0).getKey());
         boolean matches = transact(attempt -> {
             List<KeyValue> found = new ArrayList<>();
             for (Span rest = keys; !rest.isEmpty() && found.size() <= entries.size(); ) {
@@ -179,8 +182,8 @@ final class RestoreTask {
             return found.isEmpty() || found.equals(entries);
         });
         if (!matches) {
-            throw new PaxosException.NotExecuted("another client has written to " + keys
-                    + ". Stop the application, and restore into a new cluster");
+            throw new PaxosException.NotExecuted(
+                    "another client has written to " + keys + ". Stop the application, and restore into a new cluster");
         }
     }
 
@@ -199,7 +202,9 @@ final class RestoreTask {
                 } while (!ranges.await(transaction::commit, true));
                 return result;
             } catch (PaxosException e) {
-                if (attempts == BackupTask.ATTEMPTS || !BackupTask.isTimeout(e) || Thread.currentThread().isInterrupted()) {
+                if (attempts == BackupTask.ATTEMPTS
+                        || !BackupTask.isTimeout(e)
+                        || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
             } finally {

@@ -12,8 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +34,6 @@ import picocli.CommandLine.Option;
 final class BackupCommand implements Callable<Integer> {
 
     private static final String STREAM = "-";
-    private static final long CLEANUP_SECONDS = 5;
 
     @Mixin
     private Connection connection;
@@ -109,10 +106,7 @@ final class BackupCommand implements Callable<Integer> {
             }
         } else {
             Path file = path();
-            if (Files.exists(file)) {
-                throw new CommandFailed(
-                        CommandFailed.USAGE, "--to: " + file + " already exists: specify another file, or remove it");
-            }
+            checkNewFile(file);
             BackupResult result = write(cluster, file, options);
             warn(result);
             printResult(file, result);
@@ -120,30 +114,30 @@ final class BackupCommand implements Callable<Integer> {
         return 0;
     }
 
+    /** Checks that the option {@code --to} names a new file in an existing directory. */
+    static void checkNewFile(Path file) {
+        if (Files.exists(file)) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE, "--to: " + file + " already exists: specify another file, or remove it");
+        }
+        Path parent = file.toAbsolutePath().getParent();
+        if (parent == null || !Files.isDirectory(parent)) {
+            throw new CommandFailed(CommandFailed.USAGE, "--to: the directory " + parent + " does not exist");
+        }
+    }
+
     /**
      * Writes the file. Ctrl-C or SIGTERM interrupts the thread that copies the backup, so that the thread deletes the
      * unfinished file.
      */
     private static BackupResult write(Cluster cluster, Path file, BackupOptions options) {
-        Path parent = file.toAbsolutePath().getParent();
-        if (parent == null || !Files.isDirectory(parent)) {
-            throw new CommandFailed(CommandFailed.USAGE, "--to: the directory " + parent + " does not exist");
-        }
-        Thread copying = Thread.currentThread();
-        CompletableFuture<Boolean> ended = new CompletableFuture<>();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            if (!ended.isDone()) {
-                copying.interrupt();
-                ended.completeOnTimeout(false, CLEANUP_SECONDS, TimeUnit.SECONDS)
-                        .join();
-            }
-        }));
+        ShutdownInterrupt interrupt = new ShutdownInterrupt();
         try {
             return cluster.onTarget(target -> target.operator().backUp(cluster.addresses(), file, options));
         } catch (IOException e) {
             throw new CommandFailed(CommandFailed.FAILED, file + " was not written: " + CommandFailed.text(e));
         } finally {
-            ended.complete(true);
+            interrupt.end();
         }
     }
 

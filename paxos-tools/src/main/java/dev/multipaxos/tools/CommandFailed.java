@@ -1,6 +1,7 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.RangesException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -43,6 +44,8 @@ final class CommandFailed extends RuntimeException {
             return known;
         } else if (failure instanceof IOException trouble) {
             return new CommandFailed(FAILED, text(trouble));
+        } else if (failure instanceof RangesException) {
+            return new CommandFailed(FAILED, String.valueOf(failure.getMessage()));
         } else if (failure instanceof PaxosException known) {
             boolean isOpen = known instanceof PaxosException.Unavailable || known.mayHaveBeenApplied();
             int code = known instanceof PaxosException.InvalidConfiguration ? USAGE : isOpen ? UNAVAILABLE : FAILED;

@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
             BackupCommand.class,
             RestoreCommand.class,
             RecoverCommand.class,
+            RangesCommand.class,
             InspectCommand.class,
             VerifyCommand.class,
             DumpCommand.class

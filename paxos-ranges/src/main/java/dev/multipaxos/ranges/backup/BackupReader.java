@@ -141,7 +141,8 @@ public final class BackupReader implements Closeable {
     }
 
     private IOException damaged(String problem) {
-        return new IOException(file + " is damaged near byte " + offset + ": " + problem + ". Use another copy or backup");
+        return new IOException(
+                file + " is damaged near byte " + offset + ": " + problem + ". Use another copy or backup");
     }
 
     @Override

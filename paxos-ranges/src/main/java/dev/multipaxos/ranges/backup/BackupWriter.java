@@ -70,7 +70,8 @@ public final class BackupWriter implements Closeable {
     static void count(Chunk chunk, Trailer.Builder totals) {
         totals.setKeys(totals.getKeys() + chunk.getEntriesCount());
         for (KeyValue entry : chunk.getEntriesList()) {
-            totals.setBytes(totals.getBytes() + entry.getKey().size() + entry.getValue().size());
+            totals.setBytes(
+                    totals.getBytes() + entry.getKey().size() + entry.getValue().size());
         }
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.ranges.client;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
@@ -107,16 +108,21 @@ public final class BackupPins {
 
     /** Starts again if a merge has removed a range, because that range's clock has moved to its neighbour. */
     private CompletableFuture<List<Route>> pinAll(RetryBackoff backoff) {
-        return admin.routes().thenCompose(routes -> Futures.inWindows(routes, route -> pin(route.getRange()))
-                .thenCompose(exists -> exists.contains(false)
-                        ? backoff.pause(() -> "a range in the directory has no group: see Ranges.status()")
-                                .thenCompose(paused -> pinAll(backoff))
-                        : completedFuture(routes)));
+        return admin.routes()
+                .thenCompose(routes -> Futures.inWindows(routes, route -> pin(route.getRange()))
+                        .thenCompose(exists -> exists.contains(false)
+                                ? backoff.pause(() -> "a range in the directory has no group: see Ranges.status()")
+                                        .thenCompose(paused -> pinAll(backoff))
+                                : completedFuture(routes)));
     }
 
     /** Transfers carry pins, but these ranges may have received their last chunk before the source was pinned. */
     private synchronized List<Integer> rangesWithoutPin() {
-        return owners.stream().map(Owner::range).distinct().filter(range -> !sent.containsKey(range)).toList();
+        return owners.stream()
+                .map(Owner::range)
+                .distinct()
+                .filter(range -> !sent.containsKey(range))
+                .toList();
     }
 
     private synchronized CompletableFuture<?> fixTimestamp(List<Route> routes) {
@@ -128,14 +134,15 @@ public final class BackupPins {
 
     /** Reads the transfers before the routes, so that a transfer that ends in between is not missed. */
     private CompletableFuture<Void> lookUpOwners() {
-        return admin.transfers().thenCompose(transfers -> admin.routes().thenAccept(routes -> {
-            List<Owner> found = new ArrayList<>();
-            transfers.forEach(transfer -> found.add(new Owner(transfer.getTo(), Span.of(transfer.getKeys()))));
-            routes.forEach(route -> found.add(new Owner(route.getRange(), Span.of(route.getKeys()))));
-            synchronized (this) {
-                owners = found;
-            }
-        }));
+        return admin.transfers()
+                .thenCompose(transfers -> admin.routes().thenAccept(routes -> {
+                    List<Owner> found = new ArrayList<>();
+                    transfers.forEach(transfer -> found.add(new Owner(transfer.getTo(), Span.of(transfer.getKeys()))));
+                    routes.forEach(route -> found.add(new Owner(route.getRange(), Span.of(route.getKeys()))));
+                    synchronized (this) {
+                        owners = found;
+                    }
+                }));
     }
 
     /** Records that the backup has all keys of one of the routes that {@link #acquire} returned. */
@@ -181,8 +188,12 @@ public final class BackupPins {
         if (isReleased) {
             return failedFuture(new PaxosException.Unavailable("the backup has ended"));
         }
-        return send(range, true, () -> caller.describe(range, Groups.Reach.LEADER, Measure.NOTHING)
-                        .thenCompose(described -> described.hasSummary() ? claim(range, described) : completedFuture(described)))
+        return send(
+                        range,
+                        true,
+                        () -> caller.describe(range, Groups.Reach.LEADER, Measure.NOTHING)
+                                .thenCompose(described ->
+                                        described.hasSummary() ? claim(range, described) : completedFuture(described)))
                 .thenApply(answer -> answer.getStatus() == Status.OK);
     }
 
@@ -191,20 +202,25 @@ public final class BackupPins {
         Claim.Builder claim = Claim.newBuilder()
                 .setId(id)
                 .setRenewal(caller.groups.random())
-                .setPin(Pin.newBuilder().setTimestamp(timestamp).setBytes(described.getSummary().getPinBytes()));
+                .setPin(Pin.newBuilder()
+                        .setTimestamp(timestamp)
+                        .setBytes(described.getSummary().getPinBytes()));
         return caller.propose(range, Request.newBuilder().setClaim(claim))
                 .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)));
     }
 
     private CompletableFuture<Answer> unpin(int range) {
-        return send(range, false, () -> caller.propose(range, Request.newBuilder().setRelease(id)));
+        return send(
+                range, false, () -> caller.propose(range, Request.newBuilder().setRelease(id)));
     }
 
     /** Sends one command at a time to each range, so that a release cannot overtake a renewal. */
-    private synchronized CompletableFuture<Answer> send(int range, boolean isPin, Supplier<CompletableFuture<Answer>> command) {
+    private synchronized CompletableFuture<Answer> send(
+            int range, boolean isPin, Supplier<CompletableFuture<Answer>> command) {
         Sent last = sent.get(range);
         CompletableFuture<?> previous = last == null ? Futures.done() : last.result();
-        CompletableFuture<Answer> result = previous.handle((answer, failure) -> true).thenCompose(ended -> command.get());
+        CompletableFuture<Answer> result =
+                previous.handle((answer, failure) -> true).thenCompose(ended -> command.get());
         sent.put(range, new Sent(isPin, caller.groups.nanoTime(), result));
         return result;
     }

@@ -69,26 +69,35 @@ public final class RangeAdmin {
      */
     public CompletableFuture<Void> split(ByteString key, Duration deadline) {
         return change(
-                () -> propose(Request.newBuilder().setSplit(border(key))), key, new RetryBackoff(caller.groups, deadline), false);
+                () -> propose(Request.newBuilder().setSplit(border(key))),
+                key,
+                new RetryBackoff(caller.groups, deadline),
+                false);
     }
 
     /** {@return a future that completes when no range starts at the key} */
     public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
         return change(
-                () -> propose(Request.newBuilder().setMerge(border(key))), key, new RetryBackoff(caller.groups, deadline), false);
+                () -> propose(Request.newBuilder().setMerge(border(key))),
+                key,
+                new RetryBackoff(caller.groups, deadline),
+                false);
     }
 
     /** Splits like {@link #split}, but on behalf of the key's range, so that an automatic merge may undo the split. */
     public CompletableFuture<Void> splitMergeable(ByteString key, Duration deadline) {
-        Supplier<CompletableFuture<Answer>> command = () -> query(Request.newBuilder().setLookup(key))
-                .thenApply(page -> border(key).toBuilder().setRange(page.getRoutes(0).getRange()))
-                .thenCompose(border -> propose(Request.newBuilder().setSplit(border)));
+        Supplier<CompletableFuture<Answer>> command =
+                () -> query(Request.newBuilder().setLookup(key))
+                        .thenApply(page -> border(key).toBuilder()
+                                .setRange(page.getRoutes(0).getRange()))
+                        .thenCompose(border -> propose(Request.newBuilder().setSplit(border)));
         return change(command, key, new RetryBackoff(caller.groups, deadline), false);
     }
 
     /** {@return the transfers in progress, as far as they fit into one response} */
     CompletableFuture<List<Transfer>> transfers() {
-        return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance())).thenApply(Answer::getTransfersList);
+        return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance()))
+                .thenApply(Answer::getTransfersList);
     }
 
     /** {@return routes that cover each key exactly once, in key order} */
@@ -124,7 +133,10 @@ public final class RangeAdmin {
      * that a transfer is in progress, or reports that the split or merge is done.
      */
     private CompletableFuture<Void> change(
-            Supplier<CompletableFuture<Answer>> command, ByteString key, RetryBackoff retryBackoff, boolean isRecorded) {
+            Supplier<CompletableFuture<Answer>> command,
+            ByteString key,
+            RetryBackoff retryBackoff,
+            boolean isRecorded) {
         return command.get()
                 .exceptionallyCompose(failure -> failedFuture(
                         isRecorded ? outcomeUnknown(key, Futures.cause(failure).getMessage()) : failure))

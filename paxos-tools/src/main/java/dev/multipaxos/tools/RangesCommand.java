@@ -1,0 +1,136 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.RangesBackup;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code paxos ranges} and its subcommands. */
+@Command(
+        name = "ranges",
+        description = "Backs up and restores the tables of range servers at one timestamp.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {RangesCommand.Backup.class, RangesCommand.Verify.class, RangesCommand.Restore.class},
+        footer = {"", "Example: paxos ranges backup --at h1:7101,h2:7101 --to /backup/monday.ranges"})
+@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
+final class RangesCommand {
+
+    /** Instantiated by picocli. */
+    RangesCommand() {}
+
+    @Command(
+            name = "backup",
+            sortOptions = false,
+            description = "Writes a consistent snapshot of all tables to a file, without blocking writers. The backup"
+                    + " contains every write that was acknowledged before it began.",
+            footer = {"", "Example: paxos ranges backup --at h1:7101,h2:7101 --to /backup/monday.ranges"})
+    static final class Backup implements Callable<Integer> {
+        @Mixin
+        private Connection connection;
+
+        @Mixin
+        private Output output;
+
+        @Option(names = "--to", required = true, paramLabel = "FILE", description = "the backup file to create")
+        private String to;
+
+        @Override
+        public Integer call() throws IOException {
+            Setting setting = Setting.ofOption("--to", to);
+            if (to.equals("-")) {
+                throw setting.wrong("is not a file: a backup of ranges cannot be written to standard output");
+            }
+            Path file = setting.path();
+            BackupCommand.checkNewFile(file);
+            ShutdownInterrupt interrupt = new ShutdownInterrupt();
+            try (Ranges ranges = connect(connection.cluster(), "ranges backup")) {
+                return print(output, file, "written", ranges.backup(file));
+            } catch (UncheckedIOException e) {
+                throw new CommandFailed(
+                        CommandFailed.FAILED,
+                        file + " was not written: " + CommandFailed.of(e).getMessage());
+            } finally {
+                interrupt.end();
+            }
+        }
+    }
+
+    @Command(
+            name = "verify",
+            description = "Checks that a backup of ranges is complete and undamaged. No cluster is needed.",
+            footer = {"", "Example: paxos ranges verify /backup/monday.ranges"})
+    static final class Verify implements Callable<Integer> {
+        @Mixin
+        private Output output;
+
+        @Parameters(paramLabel = "BACKUP", description = "the backup file")
+        private String backup;
+
+        @Override
+        public Integer call() throws IOException {
+            Path file = Setting.ofOption("BACKUP", backup).existingFile();
+            return print(output, file, "verified", RangesBackup.verify(file));
+        }
+    }
+
+    @Command(
+            name = "restore",
+            sortOptions = false,
+            description = "Writes a backup to a running, empty cluster with any number of hosts. If the restore is"
+                    + " interrupted, repeat the command. Start the applications only after it has succeeded.",
+            footer = {"", "Example: paxos ranges restore /backup/monday.ranges --at new1:7101,new2:7101"})
+    static final class Restore implements Callable<Integer> {
+        @Mixin
+        private Connection connection;
+
+        @Mixin
+        private Output output;
+
+        @Parameters(paramLabel = "BACKUP", description = "the backup file")
+        private String backup;
+
+        @Override
+        public Integer call() throws IOException {
+            Path file = Setting.ofOption("BACKUP", backup).existingFile();
+            try (Ranges ranges = connect(connection.cluster(), "ranges restore")) {
+                return print(output, file, "restored", ranges.restore(file));
+            }
+        }
+    }
+
+    private static Ranges connect(Cluster cluster, String command) throws IOException {
+        cluster.onTarget(target -> {
+            target.requireHosts(command);
+            target.requireNoGroup(command);
+            return true;
+        });
+        Ranges.Builder builder = Ranges.builder()
+                .servers(cluster.addresses().toArray(String[]::new))
+                .deadline(cluster.timeout());
+        return (cluster.tls() == null ? builder : builder.tls(cluster.tls())).start();
+    }
+
+    private static int print(Output output, Path file, String action, RangesBackup backup) throws IOException {
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeStringField("file", file.toString());
+                json.writeStringField("timestamp", backup.timestamp().toString());
+                json.writeNumberField("keys", backup.keys());
+                json.writeNumberField("bytes", backup.bytes());
+                json.writeNumberField("ranges", backup.ranges());
+                json.writeEndObject();
+            });
+        } else {
+            output.line(file + " was " + action + ": " + backup.keys() + " keys, " + backup.bytes() + " bytes, as of "
+                    + backup.timestamp());
+        }
+        return 0;
+    }
+}
