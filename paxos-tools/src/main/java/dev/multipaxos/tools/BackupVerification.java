@@ -34,6 +34,7 @@ final class BackupVerification {
 
     /** Verifies a backup and prints the result. {@return the exit code} */
     static int run(Path backup, @Nullable BackupKeys keys, Output output) throws IOException {
+        RangesCommand.rejectRangesBackup(backup, "verify");
         BackupReport report = BackupReport.verify(backup, keys);
         if (output.isJson()) {
             output.json(json -> write(json, report));

@@ -3,7 +3,10 @@ package dev.multipaxos.tools;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.RangesBackup;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -20,6 +23,8 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: paxos ranges backup --at h1:7101,h2:7101 --to /backup/monday.ranges"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class RangesCommand {
+
+    private static final String MAGIC = "PXRANGES";
 
     /** Instantiated by picocli. */
     RangesCommand() {}
@@ -100,6 +105,19 @@ final class RangesCommand {
             Path file = Setting.ofOption("BACKUP", backup).existingFile();
             try (Ranges ranges = connect(connection.cluster(), "ranges restore")) {
                 return print(output, file, "restored", ranges.restore(file));
+            }
+        }
+    }
+
+    /** Fails if the file is a backup of ranges, which the command for other backups would report as damaged. */
+    static void rejectRangesBackup(Path file, String command) throws IOException {
+        if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+            return;
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            if (new String(in.readNBytes(MAGIC.length()), StandardCharsets.US_ASCII).equals(MAGIC)) {
+                throw new CommandFailed(
+                        CommandFailed.USAGE, file + " is a backup of ranges: use 'paxos ranges " + command + "'");
             }
         }
     }

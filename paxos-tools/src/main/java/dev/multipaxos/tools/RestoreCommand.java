@@ -80,6 +80,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Path place = Setting.ofOption("BACKUP", backup).path();
+        RangesCommand.rejectRangesBackup(place, "restore");
         if (!Files.exists(place)) {
             throw new CommandFailed(CommandFailed.USAGE, place + " does not exist");
         } else if (slot != null && time != null) {

@@ -48,6 +48,8 @@ class RangesCommandTest {
             expect(0, "was restored", restore);
             assertThat(table.get("a")).contains(7L);
         }
+        expect(2, "use 'paxos ranges verify'", "verify", file);
+        expect(2, "use 'paxos ranges restore'", "restore", file);
         Files.writeString(Path.of(file), "some other file");
         expect(1, "is not a backup of ranges", "ranges", "verify", file);
         expect(2, "missing", "ranges", "verify", file + ".missing");
