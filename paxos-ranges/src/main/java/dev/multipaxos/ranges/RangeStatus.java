@@ -18,7 +18,7 @@ import java.util.Objects;
  * @param answers false if none of the range's hosts responded; all following components are then zero or empty
  * @param hosts the hosts of the range's replicas, in ascending order
  * @param leader the leader's host; 0 if there is no leader, in which case the range accepts no commits
- * @param bytes the approximate heap usage on each host, including the versions of values that were written in the last
+ * @param bytes the approximate size of each replica, including the versions of values that were written in the last
  *     minute
  * @param calls the number of reads and commits since the range was opened on the leader's host
  * @param held the number of transactions that have locked keys in the range, capped at 1,024

@@ -162,7 +162,8 @@ final class TransferSteps {
         piece.getVersionsList().stream()
                 .filter(version -> keys.contains(version.getKey()))
                 .forEach(state.versions::add);
-        piece.getPinsList().forEach(state.claims::put);
+        // A pin below the horizon has no effect, and must not replace a later pin of the same backup.
+piece.getPinsList().stream().filter(claim -> claim.getPin().getTimestamp() >= state.horizon()).forEach(state.claims::put);
         state.taking = taking.toBuilder()
                 .setCopied(Math.max(taking.getCopied(), piece.getCopied()))
                 .build();
