@@ -151,6 +151,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- The optimizing compiler would take CPU time from the processes under test. -->
+          <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m</argLine>
           <includes>
             <include>${examples.processes}</include>
           </includes>

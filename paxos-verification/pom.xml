@@ -82,7 +82,8 @@
             </goals>
             <configuration>
               <forkCount>1</forkCount>
-              <argLine>@{argLine} ${test.heap} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
+              <!-- The other executions verify the bytecode, which this one would verify again for each bug. -->
+              <argLine>@{argLine} ${test.heap} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
               <includes>
                 <include>**/PlantedBugsTest.java</include>
               </includes>

@@ -117,6 +117,8 @@
         <maven.install.skip>true</maven.install.skip>
         <skipTests>false</skipTests>
         <skipITs>true</skipITs>
+        <!-- The tests end before the optimizing compiler pays for its work. -->
+        <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
       </properties>
       <build>
         <plugins>

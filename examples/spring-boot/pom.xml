@@ -118,6 +118,8 @@
       </activation>
       <properties>
         <it.test>ManifestIT</it.test>
+        <!-- The tests end before the optimizing compiler pays for its work. -->
+        <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
       </properties>
       <build>
         <plugins>

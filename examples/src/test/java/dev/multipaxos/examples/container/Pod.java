@@ -66,6 +66,8 @@ final class Pod {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
                         "-XX:+UseSerialGC",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:-BytecodeVerificationRemote",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:-UsePerfData",
                         sharingOption,

@@ -50,8 +50,13 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     private static final int CLIENTS = 3;
     private static final Duration WRITE_DEADLINE = Duration.ofSeconds(60);
     private static final int OUTPUT_LINES_SHOWN = 150;
-    private static final List<String> JAVA_OPTIONS =
-            List.of("-Xms64m", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    private static final List<String> JAVA_OPTIONS = List.of(
+            "-Xms64m",
+            "-Xmx400m",
+            "-XX:+UseSerialGC",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            "-XX:TieredStopAtLevel=1");
 
     private final boolean cuttable;
     private final SortedMap<Integer, String> addresses = new TreeMap<>();

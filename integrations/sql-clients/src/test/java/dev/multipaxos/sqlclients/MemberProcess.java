@@ -19,6 +19,8 @@ final class MemberProcess {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
                 "-XX:TieredStopAtLevel=1",
                 "-Dlog.level=INFO",
                 "-Dorg.sqlite.tmpdir=" + directory, // A killed process does not delete SQLite's native library.

@@ -88,6 +88,7 @@ class ThreeProcessesIT {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
+                "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1", // faster startup for a short run
                 "-jar",
                 Path.of("target", "replicated-map.jar").toAbsolutePath().toString(),
