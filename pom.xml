@@ -360,7 +360,8 @@
               </goals>
               <configuration>
                 <forkCount>2</forkCount>
-                <argLine>@{argLine} ${test.heap} ${test.leaks} ${test.reads}</argLine>
+                <!-- With its default inlining, the optimizing compiler uses much of the CPU time of a search. -->
+                <argLine>@{argLine} ${test.heap} -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 ${test.leaks} ${test.reads}</argLine>
                 <includes>
                   <include>${searches}</include>
                 </includes>
