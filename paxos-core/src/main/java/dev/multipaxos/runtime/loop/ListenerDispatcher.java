@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.loop;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.spi.DiskSpace;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
@@ -33,6 +34,11 @@ public final class ListenerDispatcher implements NodeMeter {
     /** See {@link ListenerQueue#begin}. */
     public void begin(ThreadFactory factory) {
         queue.begin(factory);
+    }
+
+    /** See {@link ListenerQueue#onOutOfMemory}. */
+    public void onOutOfMemory(Consumer<Throwable> handler) {
+        queue.onOutOfMemory(handler);
     }
 
     /** See {@link ListenerQueue#finish}. */
@@ -120,5 +126,13 @@ public final class ListenerDispatcher implements NodeMeter {
     @Override
     public void stopped(Throwable cause) {
         queue.dispatchLast(withMeters(to -> to.stopped(cause)));
+    }
+
+    /** Like {@link #stopped(Throwable)}, but skips the listener if the guard has already notified it. */
+    public void stopped(Throwable cause, OutOfMemoryGuard guard) {
+        queue.dispatchLast(listener -> {
+            meters.report(to -> to.stopped(cause));
+            guard.notifyListener(cause);
+        });
     }
 }
