@@ -51,6 +51,7 @@
     <module>integrations/paxos-spring-boot-starter</module>
     <module>examples</module>
     <module>examples/getting-started</module>
+    <module>examples/ledger</module>
     <module>examples/metadata</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>

@@ -24,7 +24,9 @@ public final class ClientTransaction {
     private static final int CONFLICTS_BEFORE_RESERVING = 4;
     private static final long LONG_ATTEMPT_NANOS = 100_000_000;
 
-    private final RangeClient client;
+    private static final long SLOWDOWN_NANOS_MIN = 200_000;
+
+private final RangeClient client;
     private final RetryBackoff retryBackoff;
 
     private Attempt attempt;
@@ -86,7 +88,7 @@ public final class ClientTransaction {
                 .whenComplete((outcome, failure) ->
                         attempt.forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
                 .thenCompose(outcome -> switch (outcome.answer().getStatus()) {
-                    case OK -> acknowledge(outcome.answer().getTimestamp()).thenApply(past -> true);
+                    case OK -> acknowledge(outcome.answer().getTimestamp()).thenCompose(past -> slowDown(commit.pauseNanos()));
                     case FAILED -> {
                         Version found = outcome.answer().getVersions(0);
                         newestRead = Math.max(newestRead, found.getTimestamp());
@@ -98,7 +100,12 @@ public final class ClientTransaction {
                 });
     }
 
-    private CompletableFuture<Void> acknowledge(long committedAt) {
+    /** The transaction has committed, so the result is true even if the client is closed during the pause. */
+private CompletableFuture<Boolean> slowDown(long nanos) {
+ return nanos < SLOWDOWN_NANOS_MIN ? completedFuture(true) : client.caller.groups.sleep(nanos).handle((slept, closed) -> true);
+}
+
+private CompletableFuture<Void> acknowledge(long committedAt) {
         timestamp = committedAt;
         long newest = Math.max(committedAt, newestRead);
         if (newest == 0) {

@@ -1,5 +1,7 @@
 package dev.multipaxos.ranges.client;
 
+import java.util.concurrent.atomic.AtomicLong;
+import dev.multipaxos.testkit.sim.Place;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -48,6 +50,7 @@ final class Commit {
     private Routes.@Nullable Place lowestWritten;
     private final Attempt.Operations operations;
     private final long reservation;
+ private final AtomicLong pauseNanos = new AtomicLong();
 
     Commit(RangeClient client, Attempt.Operations operations, long reservation) {
         this.client = client;
@@ -229,7 +232,13 @@ final class Commit {
         return caller.propose(range, command).thenApply(answer -> outcome(range, answer));
     }
 
-    private Outcome outcome(int range, Answer answer) {
+    /** {@return the longest pause that a range has requested} */
+long pauseNanos() {
+ return pauseNanos.get();
+}
+
+private Outcome outcome(int range, Answer answer) {
+ pauseNanos.accumulateAndGet(answer.getPauseNanos(), Math::max);
         if (answer.getStatus() == Status.MOVED) {
             client.routes.forget(range);
         }

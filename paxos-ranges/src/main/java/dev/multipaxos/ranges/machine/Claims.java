@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reservations, pins and heap limits of a range. A claim can delay or refuse a transaction, but serializability
+ * The reservations, pins and size limits of a range. A claim can delay or refuse a transaction, but serializability
  * does not depend on any claim, so a claim may be released at any time. Owned by the apply thread.
  */
 final class Claims {
@@ -53,6 +53,7 @@ final class Claims {
     private long reservedBytes;
     private List<Claim> pins = List.of();
     private @Nullable String full;
+ private long slowAbove;
 
     /**
      * Adds a claim, or replaces the claim with the same id.
@@ -91,6 +92,7 @@ final class Claims {
     }
 
     private void reindex() {
+ slowAbove = all().stream().mapToLong(Claim::getSlowAbove).max().orElse(0);
         pins = all().stream().filter(Claim::hasPin).toList();
         full = all().stream()
                 .filter(Claim::hasFull)
@@ -107,7 +109,17 @@ final class Claims {
         return pins;
     }
 
-    /** {@return why the range must not grow, or null if it may} */
+    /**
+ * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The pause per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
+ */
+long pauseNanos(Part part, long rangeBytes) {
+ if (slowAbove <= 0 || rangeBytes <= slowAbove) {
+ return 0;
+ }
+ return part.getSerializedSize() * (32L << Math.min(6, 8 * (rangeBytes - slowAbove) / slowAbove));
+}
+
+/** {@return why the range must not grow, or null if it may} */
     @Nullable
     String full() {
         return full;

@@ -33,6 +33,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     private final Traffic traffic = new Traffic();
     private RangeState state;
     private long reportedBytes;
+ private long exports;
 
     /**
      * Creates an empty range in the heap.
@@ -181,7 +182,10 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
             case CHECK -> Commits.check(state, query.getCheck());
             case ASK -> Commits.ask(state, query.getAsk());
             case CHANGES -> Reads.changes(state, query.getChanges());
-            case EXPORT -> TransferSteps.export(state, query.getExport());
+            case EXPORT -> {
+ exports++;
+ yield TransferSteps.export(state, query.getExport());
+}
             case DESCRIBE -> describe(query);
             case TURN -> turn(query.getTurn());
             default -> Messages.invalid(query.getKindCase() + " is no query of a range");
@@ -190,7 +194,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     }
 
     private Answer.Builder describe(Request query) {
-        Summary.Builder summary = Summaries.of(state, traffic, query).setPinBytes(host.pinBytes());
+        Summary.Builder summary = Summaries.of(state, traffic, query).setPinBytes(host.pinBytes()).setExports(exports);
         host.status().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
         return Messages.answer(Status.OK).setSummary(summary);
     }

@@ -139,7 +139,9 @@ final class RangeState {
 
     void collect() {
         versions.collect(this::oldestToKeep, isTransferring());
-        recent.collect(clock - KEPT_MICROS);
+        if (giving == null) {
+recent.collect(clock - KEPT_MICROS);
+}
     }
 
     /** {@return the lowest timestamp that must remain readable} */

@@ -54,8 +54,7 @@ final class Summaries {
                     state.versions.in(rest, null),
                     Version::getKey,
                     Versions::bytes,
-                    state.versions.bytes(),
-                    stepBytes)) {
+                    Math.max(state.versions.bytes(), 2 * search.getKeepBytes()), stepBytes)) {
                 return summary.setSearch(search);
             }
         } else if (query.getDescribe() == Measure.CALLS) {

@@ -65,7 +65,7 @@ final class TransferSteps {
         long examined = 0;
         long bytes = 0;
         for (Version version : candidates(state, export)) {
-            if (version.getTimestamp() > export.getSince()) {
+            if (version.getTimestamp() > export.getSince() && (export.getUntil() == 0 || version.getTimestamp() <= export.getUntil())) {
                 piece.addVersions(version);
                 bytes += version.getSerializedSize();
             }
@@ -85,7 +85,7 @@ final class TransferSteps {
         }
         List<Version> written = state.recent
                 .above(export.getSince(), keys)
-                .map(id -> Versions.version(id.key(), id.timestamp(), null))
+                .filter(id -> export.getUntil() == 0 || id.timestamp() <= export.getUntil()).map(id -> Versions.version(id.key(), id.timestamp(), null))
                 .filter(version -> after == null || Versions.ORDER.compare(version, after) > 0)
                 .sorted(Versions.ORDER)
                 .toList();

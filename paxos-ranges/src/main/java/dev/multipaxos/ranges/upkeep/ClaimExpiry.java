@@ -33,7 +33,7 @@ final class ClaimExpiry {
         return Duration.ofSeconds(
                 switch (claim.getKindCase()) {
                     case PIN -> 60;
-                    case FULL -> 15;
+                    case FULL, SLOW_ABOVE -> 15;
                     default -> 2;
                 });
     }

@@ -95,7 +95,7 @@ final class RangeMaintainer {
         return claimExpiry
                 .check(summary.getClaimsList())
                 .thenCompose(released -> age(summary, answer.getClock()))
-                .thenCompose(aged -> splitMergePolicy.evaluate(summary))
+                .thenCompose(aged -> splitMergePolicy.limitGrowth(summary)).thenCompose(limited -> splitMergePolicy.evaluate(summary))
                 .thenRun(() -> isSettled =
                         openBefore.isEmpty() && !summary.getHasOldVersions() && summary.getClaimsCount() == 0);
     }

@@ -31,7 +31,11 @@ final class SplitMergePolicy {
     /** If an oversized range has not split, the search for a split point is repeated at this interval. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
-    /** A sample of a range's request counter. */
+    private static final long SLOWDOWN_CLAIM = 2; // All leaders use this id.
+ private static final long SLOWDOWN_RENEW_NANOS = 5_000_000_000L;
+ private static final long SLOW_ABOVE_MIN = 8 << 20;
+
+/** A sample of a range's request counter. */
     private record Count(int range, long calls, long nanos) {
 
         /** {@return the requests per second since an earlier sample; infinite if the two samples are not comparable} */
@@ -47,7 +51,8 @@ final class SplitMergePolicy {
     private final int range;
 
     private @Nullable Count lastSample;
-    private long calmNanos; // when the rate was last below the split threshold
+    private long slowdownDueNanos;
+private long calmNanos; // when the rate was last below the split threshold
     private long walkNanos; // no split point is searched for before this time, unless the range's span changes
     private Keys walked = Keys.getDefaultInstance();
 
@@ -62,6 +67,7 @@ final class SplitMergePolicy {
         this.policy = policy;
         this.range = range;
         this.comparedNanos = caller.groups().nanoTime();
+ this.slowdownDueNanos = comparedNanos;
     }
 
     /**
@@ -73,7 +79,18 @@ final class SplitMergePolicy {
                 && caller.groups().nanoTime() - comparedNanos >= TimeUnit.NANOSECONDS.convert(policy.mergeAfter()) / 2;
     }
 
-    CompletableFuture<Void> evaluate(Summary summary) {
+    /** Slows down the writers of an oversized range. Otherwise they could add data faster than a split moves it. */
+CompletableFuture<?> limitGrowth(Summary summary) {
+ long limit = Math.max(policy.splitBytes(), SLOW_ABOVE_MIN);
+ long nanos = caller.groups().nanoTime();
+ if (summary.getBytes() - summary.getOverwrittenBytes() <= limit || nanos - slowdownDueNanos < 0 || !caller.hasFormat2()) {
+ return Futures.done();
+ }
+ slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS;
+ return caller.propose(range, Request.newBuilder().setClaim(Claim.newBuilder().setId(SLOWDOWN_CLAIM).setRenewal(nanos).setSlowAbove(limit)));
+}
+
+CompletableFuture<Void> evaluate(Summary summary) {
         Count now = new Count(range, summary.getCalls(), caller.groups().nanoTime());
         double rate = now.rateSince(lastSample);
         lastSample = now;
@@ -95,7 +112,7 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Void> split(Measure measure, String why) {
-        return findMiddle(measure, MiddleSearch.getDefaultInstance()).thenCompose(summary -> {
+        return findMiddle(measure, MiddleSearch.newBuilder().setKeepBytes(policy.keptBytes()).build()).thenCompose(summary -> {
             if (summary.hasMiddle()) {
                 Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
                 return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);

@@ -66,6 +66,14 @@ class ClaimsTest {
     }
 
     @Test
+void writers_pause_longer_the_more_a_range_exceeds_its_size() {
+ claim(Claim.newBuilder().setSlowAbove(400_000));
+ String value = "x".repeat(100_000);
+
+ assertThat(IntStream.range(0, 9).mapToObj(key -> range.apply(Request.newBuilder().setCommit(writing("k" + key, value))).getPauseNanos() / 1_000_000)).containsExactly(0L, 0L, 0L, 3L, 12L, 51L, 204L, 204L, 204L);
+}
+
+@Test
     void a_clock_jump_does_not_expire_old_versions() {
         long first = range.put("a", "1");
         range.apply(Request.newBuilder().setFormat(Messages.FORMAT_2).setCommit(writing("a", "2")));

@@ -65,7 +65,7 @@ public final class RangeScenario {
         this.paceNanos = paceNanos;
         this.deadline = deadline;
         this.age = Duration.ofNanos(paceNanos << world.random().nextInt(4));
-        this.paddingBytes = world.random().nextInt(200) == 0 ? 140_000 : 0;
+        this.paddingBytes = world.random().nextInt(100) == 0 ? 140_000 : 0;
         this.hasCounters = world.random().nextInt(3) == 0;
     }
 
