@@ -34,7 +34,8 @@ final class AsyncRetryLoop<T extends @Nullable Object> {
         return result;
     }
 
-    private CompletableFuture<T> attempt() {
+    @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
+private CompletableFuture<T> attempt() {
         AsyncTransaction attempt = new AsyncTransaction(ranges, transaction.attempt());
         return Futures.done()
                 .thenCompose(nothing -> call(attempt))

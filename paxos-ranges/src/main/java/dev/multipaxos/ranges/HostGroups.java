@@ -107,7 +107,7 @@ final class HostGroups implements Groups, AutoCloseable {
                 task.run();
             } catch (RangesException.WrongClock e) {
                 LOG.debug("the clock is unusable; calls that need the time will report this: {}", e.getMessage());
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | OutOfMemoryError e) {
                 LOG.warn("a periodic task of the ranges failed and will be retried", e);
             }
         };

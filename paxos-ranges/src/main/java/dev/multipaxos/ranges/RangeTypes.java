@@ -81,9 +81,9 @@ final class RangeTypes {
             }
 
             @Override
-            public void onResized(long bytes) {
+            public void onResized(long bytes, long overwrittenBytes) {
                 if (onDisk == null) {
-                    heapGuard.onResized(GroupNames.range(name), bytes);
+                    heapGuard.onResized(GroupNames.range(name), bytes, overwrittenBytes);
                 }
             }
 

@@ -28,7 +28,7 @@ import dev.multipaxos.fixtures.Ports;
 @Timeout(600)
 class RocksRangesTest {
 
-    private static final Duration LONG = Duration.ofSeconds(120);
+    private static final Duration LONG = Duration.ofMinutes(2);
     private static final int ROWS_AT_ONCE = 50;
 
     @TempDir
@@ -53,7 +53,7 @@ class RocksRangesTest {
                         .storage(FileStorage.at(directory.resolve("host-" + id)).withSegmentBytes(4 << 20))
                         .transport(NettyTransport.tcp())
                         .retention(Retention.defaults().withSnapshotEveryBytes(1 << 20).withKeepBytes(0)))
-                .splitBytes(8 << 20);
+                .splitBytes(4 << 20);
         if (store != null) {
             server.store(RocksRangeStore.at(directory.resolve(store))).heapBytes(1 << 20);
         }

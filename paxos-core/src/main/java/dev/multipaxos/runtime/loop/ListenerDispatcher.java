@@ -36,11 +36,6 @@ public final class ListenerDispatcher implements NodeMeter {
         queue.begin(factory);
     }
 
-    /** See {@link ListenerQueue#onOutOfMemory}. */
-    public void onOutOfMemory(Consumer<Throwable> handler) {
-        queue.onOutOfMemory(handler);
-    }
-
     /** See {@link ListenerQueue#finish}. */
     public void finish() {
         queue.finish();

@@ -30,7 +30,6 @@ public final class ListenerQueue<L> {
     private final NodeLog.@Nullable GroupLogContext logContext;
     private volatile @Nullable ThreadPoolExecutor thread;
     private volatile boolean dropping;
-    private volatile Consumer<Throwable> outOfMemory = this::logThrown;
 
     /**
      * Creates the queue.
@@ -58,11 +57,6 @@ public final class ListenerQueue<L> {
                 new ThreadPoolExecutor.DiscardPolicy());
         one.allowCoreThreadTimeOut(true);
         thread = one;
-    }
-
-    /** Sets the handler for an {@link OutOfMemoryError} in the listener. */
-    public void onOutOfMemory(Consumer<Throwable> handler) {
-        outOfMemory = handler;
     }
 
     /** Stops accepting events. The thread ends after it has delivered the queued events. */
@@ -125,8 +119,6 @@ public final class ListenerQueue<L> {
     private void call(Consumer<? super L> event) {
         try {
             InterruptFlag.isolate(() -> event.accept(listener));
-        } catch (OutOfMemoryError e) {
-            outOfMemory.accept(e);
         } catch (Throwable thrown) { // an application bug, which must not stop the node or host
             logThrown(thrown);
         }

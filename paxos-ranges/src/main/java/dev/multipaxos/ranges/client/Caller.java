@@ -84,7 +84,7 @@ public final class Caller {
      * @param reported the clock that the directory already knows
      */
     public CompletableFuture<?> reportClock(long reported) {
-        if (!hasFormat2() || seen() <= reported + REPORTED_LEAD_MICROS) {
+        if (!hasFormat2() || seen() <= reported) {
             return Futures.done();
         }
         return time.now()

@@ -106,7 +106,8 @@ private CompletableFuture<Boolean> slowDown(long nanos) {
 }
 
 private CompletableFuture<Void> acknowledge(long committedAt) {
-        timestamp = committedAt;
+        end(); // Other transactions need not wait for the commit wait.
+timestamp = committedAt;
         long newest = Math.max(committedAt, newestRead);
         if (newest == 0) {
             return Futures.done();
@@ -153,7 +154,7 @@ private CompletableFuture<Void> acknowledge(long committedAt) {
         if (hasEnded) { // The caller was interrupted during the commit.
             return Futures.done();
         }
-        return reserved.acquire(failed.parts(), retryBackoff).thenCompose(isReserved -> {
+        return reserved.acquire(failed.keys(), retryBackoff).thenCompose(isReserved -> {
             if (!isReserved) {
                 return retryBackoff.pauseAfterConflict(tookNanos);
             } else if (before != null && refusal.hasHolder()) {

@@ -1,5 +1,7 @@
 package dev.multipaxos.ranges.client;
 
+import dev.multipaxos.ranges.wire.Parts;
+import dev.multipaxos.ranges.proto.RangesProto.Reservation;
 import java.util.concurrent.atomic.AtomicLong;
 import dev.multipaxos.testkit.sim.Place;
 import static java.util.Objects.requireNonNull;
@@ -59,9 +61,15 @@ final class Commit {
         this.reservation = reservation;
     }
 
-    /** {@return the parts by range, once the attempt has run} */
-    Map<Integer, Part> parts() {
-        Map<Integer, Part> built = new LinkedHashMap<>();
+    /** {@return the keys that this attempt has used, by range} */
+Map<Integer, Reservation.Builder> keys() {
+ Map<Integer, Reservation.Builder> keys = new LinkedHashMap<>();
+ parts().forEach((range, part) -> keys.put(range, Parts.keysOf(part).setLocks(lowestWritten != null && range != lowestWritten.range())));
+ return keys;
+}
+
+private Map<Integer, Part> parts() {
+Map<Integer, Part> built = new LinkedHashMap<>();
         parts.forEach((range, part) -> built.put(range, part.build()));
         return built;
     }

@@ -52,12 +52,12 @@ final class KeyReservation {
      *
      * @return false if the keys could not be reserved
      */
-    CompletableFuture<Boolean> acquire(Map<Integer, Part> parts, RetryBackoff deadline) {
+    CompletableFuture<Boolean> acquire(Map<Integer, Reservation.Builder> parts, RetryBackoff deadline) {
         boolean isFirst;
         synchronized (this) {
             isFirst = byRange.isEmpty();
             parts.forEach((range, part) ->
-                    byRange.put(range, Parts.keysOf(part).setSince(since).build()));
+                    byRange.put(range, part.setSince(since).build()));
         }
         if (isFirst) {
             renewLater();

@@ -31,15 +31,18 @@ final class Claims {
 
     private record Reserved(SpanSet reads, SpanSet writes) {
 
-        /** {@return a key at which another transaction would interfere with this reservation, or null} */
+        /**
+         * {@return a key at which another transaction would interfere with this reservation, or null} A write
+         * invalidates the reserved reads, but only a lock obstructs the reserved writes.
+         */
         @Nullable
-        ByteString conflict(Reservation other, boolean locksReads) {
+        ByteString conflict(Reservation other, boolean locks) {
             for (ByteString key : other.getWritesList()) {
-                if (writes.contains(key) || reads.contains(key)) {
+                if (reads.contains(key) || (locks && writes.contains(key))) {
                     return key;
                 }
             }
-            for (int i = 0; locksReads && i < other.getReadsCount(); i++) {
+            for (int i = 0; locks && i < other.getReadsCount(); i++) {
                 if (writes.overlaps(other.getReads(i))) {
                     return other.getReads(i).getStart();
                 }
@@ -97,7 +100,7 @@ final class Claims {
         full = all().stream()
                 .filter(Claim::hasFull)
                 .map(Claim::getFull)
-                .findFirst()
+                .max(Comparator.naturalOrder())
                 .orElse(null);
     }
 
@@ -120,7 +123,7 @@ long pauseNanos(Part part, long rangeBytes) {
  return part.getSerializedSize() * (32L << Math.min(6, 8 * (rangeBytes - slowAbove) / slowAbove));
 }
 
-/** {@return why the range must not grow, or null if it may} */
+/** {@return why the range must not grow; empty if it must only discard history; null if the hosts have room} */
     @Nullable
     String full() {
         return full;
@@ -129,17 +132,17 @@ long pauseNanos(Part part, long rangeBytes) {
     /**
      * {@return a key of the part that is reserved for a transaction with higher priority, or null}
      *
-     * @param locksReads true if the part would lock the keys that it has read, as a prepare does
+     * @param locks true if the part would lock its keys, as a prepare does
      */
     @Nullable
-    ByteString reservedKey(Part part, boolean locksReads) {
+    ByteString reservedKey(Part part, boolean locks) {
         if (reservations.isEmpty()) {
             return null;
         }
         Claim own = byId.get(part.getReservation());
         Reservation keys = Parts.keysOf(part).build();
         for (Reserved earlier : (own == null ? reservations : reservations.headMap(own)).values()) {
-            ByteString key = earlier.conflict(keys, locksReads);
+            ByteString key = earlier.conflict(keys, locks);
             if (key != null) {
                 return key;
             }
@@ -153,7 +156,7 @@ long pauseNanos(Part part, long rangeBytes) {
         return own == null
                 ? 0
                 : (int) reservations.headMap(own).values().stream()
-                        .filter(earlier -> earlier.conflict(own.getReservation(), true) != null)
+                        .filter(earlier -> earlier.conflict(own.getReservation(), own.getReservation().getLocks()) != null)
                         .count();
     }
 }

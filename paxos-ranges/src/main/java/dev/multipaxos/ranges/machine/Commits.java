@@ -46,8 +46,8 @@ final class Commits {
      * @param accept called if the checks pass, with the part's updates replaced by plain reads and writes
      */
     private static Answer.Builder admit(
-            RangeState state, Part part, boolean locksReads, Function<Part, Answer.Builder> accept) {
-        ByteString reserved = state.claims.reservedKey(part, locksReads);
+            RangeState state, Part part, boolean locks, Function<Part, Answer.Builder> accept) {
+        ByteString reserved = state.claims.reservedKey(part, locks);
         if (reserved != null && state.span.contains(reserved)) {
             return Messages.answer(Status.HELD).addKeys(reserved).setAhead(1);
         }
@@ -65,7 +65,7 @@ final class Commits {
             return Messages.answer(Status.FAILED).addVersions(failed);
         }
         String full = state.claims.full();
-        return full != null && growth(state, evaluated) > 0 ? Messages.invalid(full) : accept.apply(evaluated).setPauseNanos(state.claims.pauseNanos(part, state.versions.bytes() - state.versions.hiddenBytes()));
+        return full != null && !full.isEmpty() && growth(state, evaluated) > 0 ? Messages.invalid(full) : accept.apply(evaluated).setPauseNanos(state.claims.pauseNanos(part, state.versions.bytes() - state.versions.hiddenBytes()));
     }
 
     /**

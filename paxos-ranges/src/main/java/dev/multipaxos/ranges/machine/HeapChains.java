@@ -70,7 +70,10 @@ private void remember(int slot, Chain chain) {
         return Chains.scan(sorted, from, to, descending);
     }
 
-    /** {@return the first of the two places for a key} The hash code of {@link ByteString} is not used, because it collides for most numeric keys. */
+    /**
+     * {@return the first of the two places for a key} The hash code of {@link ByteString} is not used, because it
+     * collides for most numeric keys.
+     */
     private int slot(ByteString key) {
         int hash = 0;
         for (int i = 0; i < key.size(); i++) {

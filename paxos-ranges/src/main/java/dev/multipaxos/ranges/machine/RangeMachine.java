@@ -21,7 +21,10 @@ import java.util.OptionalLong;
 /** The state machine of one range. An invalid request causes no exception, but gets a response that rejects it. */
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
-    /** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
+    /** The size of the overwritten versions that a range keeps if it has no pin. */
+public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
+
+/** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
     private static final long AHEAD_MICROS_MAX = 5_000_000;
 
     /** Timestamps must be below this limit, so that adding them cannot overflow. */
@@ -93,7 +96,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     private void reportSize() {
         if (Math.abs(state.versions.bytes() - reportedBytes) >= REPORTED_STEP_BYTES) {
             reportedBytes = state.versions.bytes();
-            host.onResized(reportedBytes);
+            host.onResized(reportedBytes, state.versions.hiddenBytes());
         }
     }
 

@@ -38,7 +38,10 @@ final class RangeState {
     /** The size of overwritten versions that a range keeps while the heap of one of its hosts is full. */
     private static final long HIDDEN_BYTES_IF_FULL = 1 << 20;
 
-    private static final long STEP_MICROS_MIN = 100_000;
+    /** The size of the versions that one command collects. A replica on disk must read them. */
+private static final long COLLECTED_BYTES_MAX = 4 << 20;
+
+private static final long STEP_MICROS_MIN = 100_000;
     private static final long STEP_MICROS_MAX = 1_000_000;
     private static final int DIGESTED_MAX = 2_000;
     private static final int DIGESTED_BYTES_MAX = 4 << 20;
@@ -138,8 +141,8 @@ final class RangeState {
     }
 
     void collect() {
-        versions.collect(this::oldestToKeep, isTransferring());
-        if (giving == null) {
+        versions.collect(this::oldestToKeep, isTransferring(), format >= Messages.FORMAT_2 ? COLLECTED_BYTES_MAX : Long.MAX_VALUE);
+ if (giving == null) {
 recent.collect(clock - KEPT_MICROS);
 }
     }

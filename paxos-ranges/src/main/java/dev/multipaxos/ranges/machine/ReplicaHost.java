@@ -11,7 +11,7 @@ public interface ReplicaHost {
     Optional<GroupStatus> status();
 
     /** Reports the size of the range after it has changed by some kilobytes. */
-    default void onResized(long bytes) {}
+    default void onResized(long bytes, long overwrittenBytes) {}
 
     /** {@return the size of overwritten versions that this replica can afford to keep for a backup} */
     default long pinBytes() {

@@ -33,7 +33,9 @@ final class RangeMaintainer {
     /** The interval at which an idle range's clock is advanced while the range has old versions. */
     private static final long CLOCK_ADVANCE_NANOS = 5_000_000_000L;
 
-    private final Caller caller;
+    private static final long BACKLOG_BYTES = 1 << 20;
+
+private final Caller caller;
     private final TransactionResolver transactionResolver;
     private final Hosting hosting;
     private final int range;
@@ -48,7 +50,8 @@ final class RangeMaintainer {
     private long chosenUpTo = -1;
     private boolean isSettled;
     private Set<Long> openBefore = Set.of(); // transactions that had locks or a commit record at the last check
-    private long clock;
+    private long overwrittenBytes;
+private long clock;
     private long clockMovedNanos;
 
     RangeMaintainer(Caller caller, Hosting hosting, Policy policy, int range) {
@@ -124,7 +127,10 @@ final class RangeMaintainer {
             clock = clockNow;
             clockMovedNanos = nanos;
         }
-        return summary.getHasOldVersions() && nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS
+        // One command collects only a limited amount, so a large drop suggests that more is due.
+boolean hasBacklog = overwrittenBytes - summary.getOverwrittenBytes() >= BACKLOG_BYTES;
+overwrittenBytes = summary.getOverwrittenBytes();
+return summary.getHasOldVersions() && (hasBacklog || nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS)
                 ? caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                 : Futures.done();
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges.upkeep;
 
+import dev.multipaxos.ranges.machine.RangeMachine;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
@@ -102,7 +103,7 @@ CompletableFuture<Void> evaluate(Summary summary) {
         } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
             calmNanos = now.nanos();
             return split(Measure.CALLS, Math.round(rate) + " requests per second");
-        } else if (summary.getBytes() > policy.splitBytes()
+        } else if (unpinnedBytes(summary) > policy.splitBytes()
                 && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
             walked = summary.getKeys();
             walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;
@@ -111,7 +112,12 @@ CompletableFuture<Void> evaluate(Summary summary) {
         return isDue() ? compare(summary, now) : Futures.done();
     }
 
-    private CompletableFuture<Void> split(Measure measure, String why) {
+    /** The additional history that a backup keeps is temporary, so it is no reason for a split. */
+private static long unpinnedBytes(Summary summary) {
+ return summary.getBytes() - Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
+}
+
+private CompletableFuture<Void> split(Measure measure, String why) {
         return findMiddle(measure, MiddleSearch.newBuilder().setKeepBytes(policy.keptBytes()).build()).thenCompose(summary -> {
             if (summary.hasMiddle()) {
                 Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));

@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges.machine;
 
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.ranges.proto.RangesProto.Pin;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -28,7 +29,7 @@ class ClaimsTest {
     }
 
     private int reserve(long id, long since) {
-        return claim(Claim.newBuilder().setId(id).setReservation(Reservation.newBuilder().setSince(since).addReads(keys("a", "c")).addWrites(bytes("x")))).getAhead();
+        return claim(Claim.newBuilder().setId(id).setReservation(Reservation.newBuilder().setSince(since).addReads(keys("a", "c")).addWrites(bytes("a")).addWrites(bytes("x")))).getAhead();
     }
 
     private Status commit(String key, long reservation) {
@@ -39,11 +40,30 @@ class ClaimsTest {
     void transactions_commit_in_the_order_of_their_reservations() {
         assertThat(List.of(reserve(1, 20), reserve(2, 30), reserve(3, 10))).containsExactly(0, 1, 0);
 
-        assertThat(List.of(commit("b", 0), commit("x", 1), commit("x", 2))).containsOnly(Status.HELD);
-        assertThat(List.of(commit("c", 0), commit("x", 3), commit("x", 1), commit("x", 2), commit("b", 0))).containsOnly(Status.OK);
+        assertThat(List.of(commit("b", 0), commit("a", 1), commit("a", 2))).containsOnly(Status.HELD);
+        assertThat(List.of(commit("c", 0), commit("a", 3), commit("a", 1), commit("a", 2), commit("b", 0))).containsOnly(Status.OK);
     }
 
     @Test
+void queued_blind_writes_do_not_wait_for_each_other() {
+ Reservation blind = Reservation.newBuilder().addWrites(bytes("x")).build();
+ claim(Claim.newBuilder().setId(1).setReservation(blind));
+
+ assertThat(claim(Claim.newBuilder().setId(2).setReservation(blind)).getAhead()).isZero();
+ assertThat(commit("x", 0)).isEqualTo(Status.OK);
+}
+
+@Test
+void the_history_of_a_released_pin_is_collected_in_small_steps() {
+ claim(Claim.newBuilder().setId(1).setPin(Pin.newBuilder().setBytes(1 << 30)));
+ IntStream.range(0, 60).forEach(count -> range.put("a", "x".repeat(1 << 20)));
+
+ range.apply(Request.newBuilder().setRelease(1));
+
+ assertThat(range.describe(Measure.NOTHING).getBytes() >> 20).isEqualTo(56);
+}
+
+@Test
     void a_reserved_write_blocks_read_locks_but_no_reads() {
         reserve(1, 1);
         Part.Builder reader = writing("z", "1").addReads(Relied.newBuilder().setKeys(keys("w", "y")));

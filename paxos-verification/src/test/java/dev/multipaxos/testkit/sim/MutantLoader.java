@@ -56,7 +56,8 @@ final class MutantLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith(OURS)) {
+        // Generated messages have no planted bugs and use no other class of the library, so all loaders share them.
+if (!name.startsWith(OURS) || name.contains(".proto.")) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

@@ -16,7 +16,7 @@ final class ResponseBudget {
     private static final long LIMIT_MIN = 256 << 10;
 
     /** A lowered limit grows by one byte for this many bytes received. */
-    private static final int RECOVERY_DIVISOR = 1_024;
+    private static final int RECOVERY_DIVISOR = 64;
 
     private final Set<ResponseWindow> waiting = new LinkedHashSet<>();
     private @Nullable ResponseWindow resumed;

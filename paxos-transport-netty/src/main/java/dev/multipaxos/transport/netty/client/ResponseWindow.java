@@ -39,6 +39,7 @@ final class ResponseWindow {
     private int seenLostConnections;
     private long seenLargeResponses;
     private boolean hasProgressed;
+ private boolean isStalled; // Until the next response, only one call at a time may use the budget.
     private long progressNanos;
     private long clientProgressNanos;
 
@@ -70,7 +71,10 @@ final class ResponseWindow {
     /** {@return whether one more call may be sent in addition to the given number of calls} */
     boolean admit(long outstanding) {
         peak = Math.max(peak, outstanding + 1);
-        return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(this));
+        if (isStalled && inFlight > 0 && expectedBytes() >= LARGE_BYTES) {
+ return false;
+}
+return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(this));
     }
 
     void resume(long now) {
@@ -115,6 +119,7 @@ final class ResponseWindow {
         hasProgressed = true;
         seenLostConnections = budget.lostConnections();
         suspectedBytes = 0;
+ isStalled = false;
         recentBytes = Math.max(bytes, recentBytes * 3 / 4);
         if (bytes >= LARGE_BYTES) {
             budget.onLargeResponse(bytes);
@@ -141,6 +146,7 @@ final class ResponseWindow {
             progressNanos = now;
         } else if (inFlight > 0 && (now - clientProgressNanos > STALL_NANOS || now - progressNanos > STALL_NANOS_MAX)) {
             generation++;
+ isStalled = true;
             inFlight = 0;
             updateReservation();
         }

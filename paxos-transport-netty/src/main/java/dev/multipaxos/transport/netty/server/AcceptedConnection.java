@@ -151,7 +151,9 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onOutOfMemory(OutOfMemoryError error) {
-        receiver.onOutOfMemory(error);
+        if (sender != null) { // Closing a client's connection frees its buffers, so a client cannot stop the member.
+receiver.onOutOfMemory(error);
+}
     }
 
     @Override
