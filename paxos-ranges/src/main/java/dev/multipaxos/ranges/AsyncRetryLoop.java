@@ -35,7 +35,7 @@ final class AsyncRetryLoop<T extends @Nullable Object> {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The nested future is flattened.
-private CompletableFuture<T> attempt() {
+    private CompletableFuture<T> attempt() {
         AsyncTransaction attempt = new AsyncTransaction(ranges, transaction.attempt());
         return Futures.done()
                 .thenCompose(nothing -> call(attempt))

@@ -2,27 +2,28 @@ package dev.multipaxos.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import dev.multipaxos.ranges.RangeServer;
-import dev.multipaxos.ranges.Ranges;
-import org.junit.jupiter.api.AfterEach;
+import static org.awaitility.Awaitility.await;
+
 import dev.multipaxos.Codec;
-import java.time.Duration;
-import dev.multipaxos.storage.FileStorage;
-import java.util.List;
-import java.util.Map;
 import dev.multipaxos.Membership;
-import dev.multipaxos.transport.netty.NettyTransport;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Retention;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.io.TempDir;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import java.util.TreeMap;
-import static org.awaitility.Awaitility.await;
-import dev.multipaxos.fixtures.Ports;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs three range servers, with and without a {@link RocksRangeStore}. */
 @Timeout(600)
@@ -36,7 +37,10 @@ class RocksRangesTest {
 
     private final List<String> addresses = Ports.freeAddresses(3);
     private final Map<Integer, RangeServer> servers = new TreeMap<>();
-    private final Ranges client = Ranges.builder().servers(addresses.toArray(String[]::new)).deadline(LONG).start();
+    private final Ranges client = Ranges.builder()
+            .servers(addresses.toArray(String[]::new))
+            .deadline(LONG)
+            .start();
     private final dev.multipaxos.ranges.Table<Long, String> table = client.table("rows", Codec.int64(), Codec.utf8());
     private final Map<Long, String> expected = new TreeMap<>();
     private final SplittableRandom random = new SplittableRandom(1);
@@ -49,10 +53,15 @@ class RocksRangesTest {
 
     private void start(int id, @Nullable String store) {
         RangeServer.Builder server = RangeServer.on(PaxosHost.builder()
-                        .member(id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2)))
+                        .member(
+                                id,
+                                Membership.of(
+                                        "1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2)))
                         .storage(FileStorage.at(directory.resolve("host-" + id)).withSegmentBytes(4 << 20))
                         .transport(NettyTransport.tcp())
-                        .retention(Retention.defaults().withSnapshotEveryBytes(1 << 20).withKeepBytes(0)))
+                        .retention(Retention.defaults()
+                                .withSnapshotEveryBytes(1 << 20)
+                                .withKeepBytes(0)))
                 .splitBytes(4 << 20);
         if (store != null) {
             server.store(RocksRangeStore.at(directory.resolve(store))).heapBytes(1 << 20);
@@ -74,10 +83,12 @@ class RocksRangesTest {
 
     /** Waits until any one server can be stopped, and compares all data. */
     private void awaitCaughtUp() {
-        await().atMost(LONG).untilAsserted(() -> assertThat(servers.values()).allSatisfy(server -> {
-            assertThat(server.host().status().stopped()).isZero();
-            assertThat(server.host().checkStopSafety(LONG).join().isSafe()).isTrue();
-        }));
+        await().atMost(LONG)
+                .untilAsserted(() -> assertThat(servers.values()).allSatisfy(server -> {
+                    assertThat(server.host().status().stopped()).isZero();
+                    assertThat(server.host().checkStopSafety(LONG).join().isSafe())
+                            .isTrue();
+                }));
         Map<Long, String> found = new TreeMap<>();
         client.view(view -> view.scan(table).toList()).forEach(row -> found.put(row.key(), row.value()));
         assertThat(found.keySet()).isEqualTo(expected.keySet());

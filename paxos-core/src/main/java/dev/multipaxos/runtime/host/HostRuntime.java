@@ -241,7 +241,7 @@ public final class HostRuntime {
         parts.workerPools().queries().begin(threads.forCallbacks("query"));
         parts.herald().begin(threads.forCallbacks("listener"));
         Consumer<Throwable> failed = loop.guard()::fail;
-        
+
         Transport.Host shared = parts.transport().host();
         sharesThread = shared != null;
         Job turns = shared == null

@@ -130,7 +130,7 @@ public final class NodeRuntime<C, R> {
         callbacks.begin(threads.forCallbacks("callbacks"));
         environment.queryThreads().begin(threads.forCallbacks("query"));
         listenerDispatcher.begin(threads.forCallbacks("listener"));
-        
+
         threads.run(threads(settings.transport().host(), guard::fail));
         guard.begin(threads.forCallbacks("memory"));
     }

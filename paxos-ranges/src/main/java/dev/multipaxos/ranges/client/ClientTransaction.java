@@ -26,7 +26,7 @@ public final class ClientTransaction {
 
     private static final long SLOWDOWN_NANOS_MIN = 200_000;
 
-private final RangeClient client;
+    private final RangeClient client;
     private final RetryBackoff retryBackoff;
 
     private Attempt attempt;
@@ -88,7 +88,8 @@ private final RangeClient client;
                 .whenComplete((outcome, failure) ->
                         attempt.forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
                 .thenCompose(outcome -> switch (outcome.answer().getStatus()) {
-                    case OK -> acknowledge(outcome.answer().getTimestamp()).thenCompose(past -> slowDown(commit.pauseNanos()));
+                    case OK ->
+                        acknowledge(outcome.answer().getTimestamp()).thenCompose(past -> slowDown(commit.pauseNanos()));
                     case FAILED -> {
                         Version found = outcome.answer().getVersions(0);
                         newestRead = Math.max(newestRead, found.getTimestamp());
@@ -101,13 +102,15 @@ private final RangeClient client;
     }
 
     /** The transaction has committed, so the result is true even if the client is closed during the pause. */
-private CompletableFuture<Boolean> slowDown(long nanos) {
- return nanos < SLOWDOWN_NANOS_MIN ? completedFuture(true) : client.caller.groups.sleep(nanos).handle((slept, closed) -> true);
-}
+    private CompletableFuture<Boolean> slowDown(long nanos) {
+        return nanos < SLOWDOWN_NANOS_MIN
+                ? completedFuture(true)
+                : client.caller.groups.sleep(nanos).handle((slept, closed) -> true);
+    }
 
-private CompletableFuture<Void> acknowledge(long committedAt) {
+    private CompletableFuture<Void> acknowledge(long committedAt) {
         end(); // Other transactions need not wait for the commit wait.
-timestamp = committedAt;
+        timestamp = committedAt;
         long newest = Math.max(committedAt, newestRead);
         if (newest == 0) {
             return Futures.done();

@@ -1,9 +1,5 @@
 package dev.multipaxos.ranges.client;
 
-import dev.multipaxos.ranges.wire.Parts;
-import dev.multipaxos.ranges.proto.RangesProto.Reservation;
-import java.util.concurrent.atomic.AtomicLong;
-import dev.multipaxos.testkit.sim.Place;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -17,9 +13,11 @@ import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Reservation;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Parts;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +51,7 @@ final class Commit {
     private Routes.@Nullable Place lowestWritten;
     private final Attempt.Operations operations;
     private final long reservation;
- private final AtomicLong pauseNanos = new AtomicLong();
+    private final AtomicLong pauseNanos = new AtomicLong();
 
     Commit(RangeClient client, Attempt.Operations operations, long reservation) {
         this.client = client;
@@ -62,14 +61,15 @@ final class Commit {
     }
 
     /** {@return the keys that this attempt has used, by range} */
-Map<Integer, Reservation.Builder> keys() {
- Map<Integer, Reservation.Builder> keys = new LinkedHashMap<>();
- parts().forEach((range, part) -> keys.put(range, Parts.keysOf(part).setLocks(lowestWritten != null && range != lowestWritten.range())));
- return keys;
-}
+    Map<Integer, Reservation.Builder> keys() {
+        Map<Integer, Reservation.Builder> keys = new LinkedHashMap<>();
+        parts().forEach((range, part) ->
+                keys.put(range, Parts.keysOf(part).setLocks(lowestWritten != null && range != lowestWritten.range())));
+        return keys;
+    }
 
-private Map<Integer, Part> parts() {
-Map<Integer, Part> built = new LinkedHashMap<>();
+    private Map<Integer, Part> parts() {
+        Map<Integer, Part> built = new LinkedHashMap<>();
         parts.forEach((range, part) -> built.put(range, part.build()));
         return built;
     }
@@ -241,12 +241,12 @@ Map<Integer, Part> built = new LinkedHashMap<>();
     }
 
     /** {@return the longest pause that a range has requested} */
-long pauseNanos() {
- return pauseNanos.get();
-}
+    long pauseNanos() {
+        return pauseNanos.get();
+    }
 
-private Outcome outcome(int range, Answer answer) {
- pauseNanos.accumulateAndGet(answer.getPauseNanos(), Math::max);
+    private Outcome outcome(int range, Answer answer) {
+        pauseNanos.accumulateAndGet(answer.getPauseNanos(), Math::max);
         if (answer.getStatus() == Status.MOVED) {
             client.routes.forget(range);
         }

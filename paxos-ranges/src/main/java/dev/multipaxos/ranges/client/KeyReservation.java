@@ -3,11 +3,9 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
-import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Reservation;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
-import dev.multipaxos.ranges.wire.Parts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,8 +54,8 @@ final class KeyReservation {
         boolean isFirst;
         synchronized (this) {
             isFirst = byRange.isEmpty();
-            parts.forEach((range, part) ->
-                    byRange.put(range, part.setSince(since).build()));
+            parts.forEach(
+                    (range, part) -> byRange.put(range, part.setSince(since).build()));
         }
         if (isFirst) {
             renewLater();

@@ -56,7 +56,7 @@ final class Claims {
     private long reservedBytes;
     private List<Claim> pins = List.of();
     private @Nullable String full;
- private long slowAbove;
+    private long slowAbove;
 
     /**
      * Adds a claim, or replaces the claim with the same id.
@@ -95,7 +95,7 @@ final class Claims {
     }
 
     private void reindex() {
- slowAbove = all().stream().mapToLong(Claim::getSlowAbove).max().orElse(0);
+        slowAbove = all().stream().mapToLong(Claim::getSlowAbove).max().orElse(0);
         pins = all().stream().filter(Claim::hasPin).toList();
         full = all().stream()
                 .filter(Claim::hasFull)
@@ -113,17 +113,17 @@ final class Claims {
     }
 
     /**
- * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The pause
- * per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
- */
-long pauseNanos(Part part, long rangeBytes) {
- if (slowAbove <= 0 || rangeBytes <= slowAbove) {
- return 0;
- }
- return part.getSerializedSize() * (32L << Math.min(6, 8 * (rangeBytes - slowAbove) / slowAbove));
-}
+     * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The pause
+     * per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
+     */
+    long pauseNanos(Part part, long rangeBytes) {
+        if (slowAbove <= 0 || rangeBytes <= slowAbove) {
+            return 0;
+        }
+        return part.getSerializedSize() * (32L << Math.min(6, 8 * (rangeBytes - slowAbove) / slowAbove));
+    }
 
-/** {@return why the range must not grow; empty if it must only discard history; null if the hosts have room} */
+    /** {@return why the range must not grow; empty if it must only discard history; null if the hosts have room} */
     @Nullable
     String full() {
         return full;
@@ -156,7 +156,10 @@ long pauseNanos(Part part, long rangeBytes) {
         return own == null
                 ? 0
                 : (int) reservations.headMap(own).values().stream()
-                        .filter(earlier -> earlier.conflict(own.getReservation(), own.getReservation().getLocks()) != null)
+                        .filter(earlier -> earlier.conflict(
+                                        own.getReservation(),
+                                        own.getReservation().getLocks())
+                                != null)
                         .count();
     }
 }

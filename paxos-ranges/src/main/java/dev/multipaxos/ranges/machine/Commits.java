@@ -65,7 +65,11 @@ final class Commits {
             return Messages.answer(Status.FAILED).addVersions(failed);
         }
         String full = state.claims.full();
-        return full != null && !full.isEmpty() && growth(state, evaluated) > 0 ? Messages.invalid(full) : accept.apply(evaluated).setPauseNanos(state.claims.pauseNanos(part, state.versions.bytes() - state.versions.hiddenBytes()));
+        return full != null && !full.isEmpty() && growth(state, evaluated) > 0
+                ? Messages.invalid(full)
+                : accept.apply(evaluated)
+                        .setPauseNanos(
+                                state.claims.pauseNanos(part, state.versions.bytes() - state.versions.hiddenBytes()));
     }
 
     /**

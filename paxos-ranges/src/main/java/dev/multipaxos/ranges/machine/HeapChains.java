@@ -1,8 +1,8 @@
 package dev.multipaxos.ranges.machine;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -23,24 +23,24 @@ final class HeapChains implements Chains {
     public @Nullable Chain get(ByteString key) {
         int slot = slot(key);
         for (int way = slot; way <= slot + 1; way++) {
- Chain chain = recent[way];
- if (chain != null && chain.key.equals(key)) {
- return chain;
- }
-}
-Chain chain = sorted.get(key);
-if (chain != null) {
- remember(slot, chain);
-}
-return chain;
-}
+            Chain chain = recent[way];
+            if (chain != null && chain.key.equals(key)) {
+                return chain;
+            }
+        }
+        Chain chain = sorted.get(key);
+        if (chain != null) {
+            remember(slot, chain);
+        }
+        return chain;
+    }
 
-private void remember(int slot, Chain chain) {
- recent[slot + 1] = recent[slot];
- recent[slot] = chain;
-}
+    private void remember(int slot, Chain chain) {
+        recent[slot + 1] = recent[slot];
+        recent[slot] = chain;
+    }
 
-@Override
+    @Override
     public Chain edit(ByteString key) {
         Chain chain = get(key);
         if (chain == null) {
@@ -62,7 +62,7 @@ private void remember(int slot, Chain chain) {
     public void onEmptied(Chain chain) {
         sorted.remove(chain.key);
         int slot = slot(chain.key);
- Arrays.fill(recent, slot, slot + 2, null);
+        Arrays.fill(recent, slot, slot + 2, null);
     }
 
     @Override

@@ -22,9 +22,9 @@ import java.util.OptionalLong;
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
     /** The size of the overwritten versions that a range keeps if it has no pin. */
-public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
+    public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
 
-/** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
+    /** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
     private static final long AHEAD_MICROS_MAX = 5_000_000;
 
     /** Timestamps must be below this limit, so that adding them cannot overflow. */
@@ -36,7 +36,7 @@ public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
     private final Traffic traffic = new Traffic();
     private RangeState state;
     private long reportedBytes;
- private long exports;
+    private long exports;
 
     /**
      * Creates an empty range in the heap.
@@ -186,9 +186,9 @@ public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
             case ASK -> Commits.ask(state, query.getAsk());
             case CHANGES -> Reads.changes(state, query.getChanges());
             case EXPORT -> {
- exports++;
- yield TransferSteps.export(state, query.getExport());
-}
+                exports++;
+                yield TransferSteps.export(state, query.getExport());
+            }
             case DESCRIBE -> describe(query);
             case TURN -> turn(query.getTurn());
             default -> Messages.invalid(query.getKindCase() + " is no query of a range");
@@ -197,7 +197,8 @@ public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
     }
 
     private Answer.Builder describe(Request query) {
-        Summary.Builder summary = Summaries.of(state, traffic, query).setPinBytes(host.pinBytes()).setExports(exports);
+        Summary.Builder summary =
+                Summaries.of(state, traffic, query).setPinBytes(host.pinBytes()).setExports(exports);
         host.status().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
         return Messages.answer(Status.OK).setSummary(summary);
     }

@@ -39,9 +39,9 @@ final class RangeState {
     private static final long HIDDEN_BYTES_IF_FULL = 1 << 20;
 
     /** The size of the versions that one command collects. A replica on disk must read them. */
-private static final long COLLECTED_BYTES_MAX = 4 << 20;
+    private static final long COLLECTED_BYTES_MAX = 4 << 20;
 
-private static final long STEP_MICROS_MIN = 100_000;
+    private static final long STEP_MICROS_MIN = 100_000;
     private static final long STEP_MICROS_MAX = 1_000_000;
     private static final int DIGESTED_MAX = 2_000;
     private static final int DIGESTED_BYTES_MAX = 4 << 20;
@@ -141,10 +141,13 @@ private static final long STEP_MICROS_MIN = 100_000;
     }
 
     void collect() {
-        versions.collect(this::oldestToKeep, isTransferring(), format >= Messages.FORMAT_2 ? COLLECTED_BYTES_MAX : Long.MAX_VALUE);
- if (giving == null) {
-recent.collect(clock - KEPT_MICROS);
-}
+        versions.collect(
+                this::oldestToKeep,
+                isTransferring(),
+                format >= Messages.FORMAT_2 ? COLLECTED_BYTES_MAX : Long.MAX_VALUE);
+        if (giving == null) {
+            recent.collect(clock - KEPT_MICROS);
+        }
     }
 
     /** {@return the lowest timestamp that must remain readable} */

@@ -167,10 +167,10 @@ final class Versions {
      *     time, the receiving range would keep keys that were deleted during the transfer
      */
     void collect(LongSupplier oldest, boolean keepsDeletions, long bytesMax) {
- // The limit counts removed versions, not queue entries, because the number of entries can differ between
+        // The limit counts removed versions, not queue entries, because the number of entries can differ between
         // members. Some entries remove nothing, and a member that has restored a snapshot has fewer such entries.
         long bytesBefore = bytes;
-for (long before = count; before - count < COLLECTED_MAX && bytesBefore - bytes < bytesMax; ) {
+        for (long before = count; before - count < COLLECTED_MAX && bytesBefore - bytes < bytesMax; ) {
             VersionId id = takeExpired(oldest.getAsLong(), keepsDeletions);
             if (id == null) {
                 return;

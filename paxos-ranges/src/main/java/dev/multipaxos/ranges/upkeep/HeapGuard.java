@@ -29,14 +29,14 @@ public final class HeapGuard {
 
     private record Size(long bytes, long overwritten) {}
 
-private final long bytesMax;
+    private final long bytesMax;
 
     // These fields are guarded by this object's lock.
     private final Map<Integer, Size> sizes = new HashMap<>();
     private final Set<Integer> blocked = new TreeSet<>();
     private long bytes;
- private long overwrittenBytes;
- private boolean refuses; // If false, the claims only make the ranges discard history.
+    private long overwrittenBytes;
+    private boolean refuses; // If false, the claims only make the ranges discard history.
     private long renewedNanos;
     private @Nullable Caller caller; // null until the host has started
     private Claim claim = Claim.getDefaultInstance();
@@ -59,33 +59,35 @@ private final long bytesMax;
 
     /** Records the size of this host's replica of a range. */
     public synchronized void onResized(int range, long size, long overwritten) {
- Size before = Objects.requireNonNullElse(sizes.put(range, new Size(size, overwritten)), new Size(0, 0));
- bytes += size - before.bytes();
- overwrittenBytes += overwritten - before.overwritten();
- if (size <= before.bytes() || bytes <= bytesMax || caller == null) {
- return;
- }
- boolean isNew = blocked.add(range);
- if (!refuses && mustRefuse(bytesMax)) {
-  refuses = true;
-  LOG.warn("{}", claim.getFull());
-  for (int each : blocked) {
-   block(caller, each);
-  }
- } else if (isNew) {
-  block(caller, range);
- }
-}
+        Size before = Objects.requireNonNullElse(sizes.put(range, new Size(size, overwritten)), new Size(0, 0));
+        bytes += size - before.bytes();
+        overwrittenBytes += overwritten - before.overwritten();
+        if (size <= before.bytes() || bytes <= bytesMax || caller == null) {
+            return;
+        }
+        boolean isNew = blocked.add(range);
+        if (!refuses && mustRefuse(bytesMax)) {
+            refuses = true;
+            LOG.warn("{}", claim.getFull());
+            for (int each : blocked) {
+                block(caller, each);
+            }
+        } else if (isNew) {
+            block(caller, range);
+        }
+    }
 
-/** Discarding history is enough unless the current data exceeds the limit, or discarding does not keep up. */
-private boolean mustRefuse(long limit) {
- return bytes - overwrittenBytes > limit || bytes - limit > limit / 8;
-}
+    /** Discarding history is enough unless the current data exceeds the limit, or discarding does not keep up. */
+    private boolean mustRefuse(long limit) {
+        return bytes - overwrittenBytes > limit || bytes - limit > limit / 8;
+    }
 
-/** Claims need format 2. A host that leads no range may have to ask the directory for the format first. */
+    /** Claims need format 2. A host that leads no range may have to ask the directory for the format first. */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()
-                .setClaim(claim.toBuilder().setFull(refuses ? claim.getFull() : "").setRenewal(via.groups().nanoTime()));
+                .setClaim(claim.toBuilder()
+                        .setFull(refuses ? claim.getFull() : "")
+                        .setRenewal(via.groups().nanoTime()));
         CompletableFuture<?> formatKnown = via.hasFormat2()
                 ? Futures.done()
                 : via.read(
@@ -108,16 +110,16 @@ private boolean mustRefuse(long limit) {
         }
         sizes.keySet().removeIf(range -> !isHosted.test(range));
         bytes = sizes.values().stream().mapToLong(Size::bytes).sum();
-overwrittenBytes = sizes.values().stream().mapToLong(Size::overwritten).sum();
-long lowBytes = bytesMax - bytesMax / 20;
-boolean hasRoom = bytes < lowBytes;
-boolean isRenewalDue = via.groups().nanoTime() - renewedNanos >= RENEW_NANOS;
-if (refuses && !mustRefuse(lowBytes)) {
- refuses = false;
- isRenewalDue = true;
- LOG.info("the ranges use {} of {} bytes of heap, and accept new data again", bytes, bytesMax);
-}
-for (int range : List.copyOf(blocked)) {
+        overwrittenBytes = sizes.values().stream().mapToLong(Size::overwritten).sum();
+        long lowBytes = bytesMax - bytesMax / 20;
+        boolean hasRoom = bytes < lowBytes;
+        boolean isRenewalDue = via.groups().nanoTime() - renewedNanos >= RENEW_NANOS;
+        if (refuses && !mustRefuse(lowBytes)) {
+            refuses = false;
+            isRenewalDue = true;
+            LOG.info("the ranges use {} of {} bytes of heap, and accept new data again", bytes, bytesMax);
+        }
+        for (int range : List.copyOf(blocked)) {
             if (hasRoom || !sizes.containsKey(range)) {
                 blocked.remove(range);
                 if (via.hasFormat2()) {

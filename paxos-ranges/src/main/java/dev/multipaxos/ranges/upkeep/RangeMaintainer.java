@@ -35,7 +35,7 @@ final class RangeMaintainer {
 
     private static final long BACKLOG_BYTES = 1 << 20;
 
-private final Caller caller;
+    private final Caller caller;
     private final TransactionResolver transactionResolver;
     private final Hosting hosting;
     private final int range;
@@ -51,7 +51,7 @@ private final Caller caller;
     private boolean isSettled;
     private Set<Long> openBefore = Set.of(); // transactions that had locks or a commit record at the last check
     private long overwrittenBytes;
-private long clock;
+    private long clock;
     private long clockMovedNanos;
 
     RangeMaintainer(Caller caller, Hosting hosting, Policy policy, int range) {
@@ -98,7 +98,8 @@ private long clock;
         return claimExpiry
                 .check(summary.getClaimsList())
                 .thenCompose(released -> age(summary, answer.getClock()))
-                .thenCompose(aged -> splitMergePolicy.limitGrowth(summary)).thenCompose(limited -> splitMergePolicy.evaluate(summary))
+                .thenCompose(aged -> splitMergePolicy.limitGrowth(summary))
+                .thenCompose(limited -> splitMergePolicy.evaluate(summary))
                 .thenRun(() -> isSettled =
                         openBefore.isEmpty() && !summary.getHasOldVersions() && summary.getClaimsCount() == 0);
     }
@@ -128,9 +129,9 @@ private long clock;
             clockMovedNanos = nanos;
         }
         // One command collects only a limited amount, so a large drop suggests that more is due.
-boolean hasBacklog = overwrittenBytes - summary.getOverwrittenBytes() >= BACKLOG_BYTES;
-overwrittenBytes = summary.getOverwrittenBytes();
-return summary.getHasOldVersions() && (hasBacklog || nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS)
+        boolean hasBacklog = overwrittenBytes - summary.getOverwrittenBytes() >= BACKLOG_BYTES;
+        overwrittenBytes = summary.getOverwrittenBytes();
+        return summary.getHasOldVersions() && (hasBacklog || nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS)
                 ? caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                 : Futures.done();
     }

@@ -1,12 +1,12 @@
 package dev.multipaxos.ranges.upkeep;
 
-import dev.multipaxos.ranges.machine.RangeMachine;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.machine.RangeMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
@@ -33,10 +33,10 @@ final class SplitMergePolicy {
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
     private static final long SLOWDOWN_CLAIM = 2; // All leaders use this id.
- private static final long SLOWDOWN_RENEW_NANOS = 5_000_000_000L;
- private static final long SLOW_ABOVE_MIN = 8 << 20;
+    private static final long SLOWDOWN_RENEW_NANOS = 5_000_000_000L;
+    private static final long SLOW_ABOVE_MIN = 8 << 20;
 
-/** A sample of a range's request counter. */
+    /** A sample of a range's request counter. */
     private record Count(int range, long calls, long nanos) {
 
         /** {@return the requests per second since an earlier sample; infinite if the two samples are not comparable} */
@@ -53,7 +53,7 @@ final class SplitMergePolicy {
 
     private @Nullable Count lastSample;
     private long slowdownDueNanos;
-private long calmNanos; // when the rate was last below the split threshold
+    private long calmNanos; // when the rate was last below the split threshold
     private long walkNanos; // no split point is searched for before this time, unless the range's span changes
     private Keys walked = Keys.getDefaultInstance();
 
@@ -68,7 +68,7 @@ private long calmNanos; // when the rate was last below the split threshold
         this.policy = policy;
         this.range = range;
         this.comparedNanos = caller.groups().nanoTime();
- this.slowdownDueNanos = comparedNanos;
+        this.slowdownDueNanos = comparedNanos;
     }
 
     /**
@@ -81,17 +81,25 @@ private long calmNanos; // when the rate was last below the split threshold
     }
 
     /** Slows down the writers of an oversized range. Otherwise they could add data faster than a split moves it. */
-CompletableFuture<?> limitGrowth(Summary summary) {
- long limit = Math.max(policy.splitBytes(), SLOW_ABOVE_MIN);
- long nanos = caller.groups().nanoTime();
- if (summary.getBytes() - summary.getOverwrittenBytes() <= limit || nanos - slowdownDueNanos < 0 || !caller.hasFormat2()) {
- return Futures.done();
- }
- slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS;
- return caller.propose(range, Request.newBuilder().setClaim(Claim.newBuilder().setId(SLOWDOWN_CLAIM).setRenewal(nanos).setSlowAbove(limit)));
-}
+    CompletableFuture<?> limitGrowth(Summary summary) {
+        long limit = Math.max(policy.splitBytes(), SLOW_ABOVE_MIN);
+        long nanos = caller.groups().nanoTime();
+        if (summary.getBytes() - summary.getOverwrittenBytes() <= limit
+                || nanos - slowdownDueNanos < 0
+                || !caller.hasFormat2()) {
+            return Futures.done();
+        }
+        slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS;
+        return caller.propose(
+                range,
+                Request.newBuilder()
+                        .setClaim(Claim.newBuilder()
+                                .setId(SLOWDOWN_CLAIM)
+                                .setRenewal(nanos)
+                                .setSlowAbove(limit)));
+    }
 
-CompletableFuture<Void> evaluate(Summary summary) {
+    CompletableFuture<Void> evaluate(Summary summary) {
         Count now = new Count(range, summary.getCalls(), caller.groups().nanoTime());
         double rate = now.rateSince(lastSample);
         lastSample = now;
@@ -113,19 +121,24 @@ CompletableFuture<Void> evaluate(Summary summary) {
     }
 
     /** The additional history that a backup keeps is temporary, so it is no reason for a split. */
-private static long unpinnedBytes(Summary summary) {
- return summary.getBytes() - Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
-}
+    private static long unpinnedBytes(Summary summary) {
+        return summary.getBytes() - Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
+    }
 
-private CompletableFuture<Void> split(Measure measure, String why) {
-        return findMiddle(measure, MiddleSearch.newBuilder().setKeepBytes(policy.keptBytes()).build()).thenCompose(summary -> {
-            if (summary.hasMiddle()) {
-                Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
-                return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
-            }
+    private CompletableFuture<Void> split(Measure measure, String why) {
+        return findMiddle(
+                        measure,
+                        MiddleSearch.newBuilder()
+                                .setKeepBytes(policy.keptBytes())
+                                .build())
+                .thenCompose(summary -> {
+                    if (summary.hasMiddle()) {
+                        Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
+                        return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
+                    }
 
-            return Futures.done();
-        });
+                    return Futures.done();
+                });
     }
 
     /** Searches in several queries, so that other requests can run between them. */

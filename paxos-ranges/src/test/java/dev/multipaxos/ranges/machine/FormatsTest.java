@@ -1,11 +1,5 @@
 package dev.multipaxos.ranges.machine;
 
-import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
-import dev.multipaxos.ranges.proto.RangesProto.Pin;
-import dev.multipaxos.ranges.wire.Parts;
-import dev.multipaxos.ranges.proto.RangesProto.Claim;
-import dev.multipaxos.ranges.proto.RangesProto.Update;
-import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import static dev.multipaxos.ranges.machine.LocalRange.bytes;
 import static dev.multipaxos.ranges.machine.LocalRange.keys;
 import static dev.multipaxos.ranges.machine.LocalRange.writing;
@@ -16,18 +10,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Claim;
+import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
 import dev.multipaxos.ranges.proto.RangesProto.Decide;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.Pin;
 import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Parts;
 import dev.multipaxos.ranges.wire.Span;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -107,26 +107,43 @@ class FormatsTest {
         run(new LocalRange(1).machine, RANGE_COMMANDS, lines);
         run(new LocalRange(2).machine, RANGE_COMMANDS.subList(10, 12), lines);
         run(new DirectoryMachine(Interval::getDefaultInstance, () -> true), DIRECTORY_COMMANDS, lines);
- assertMatches("/format-1.txt", lines);
-}
+        assertMatches("/format-1.txt", lines);
+    }
 
-@Test
-void format_2_matches_its_golden_file() throws IOException {
- Part.Builder add = Part.newBuilder().setReservation(9).addUpdates(Update.newBuilder().setKey(bytes("a")).setWrites(true).addSteps(CounterStep.newBuilder().setAtLeast(0)).addSteps(CounterStep.newBuilder().setAdd(-1)));
- Request.Builder commit = Request.newBuilder().setFormat(2).setCommit(add);
- List<Request.Builder> commands = List.of(
-   Request.newBuilder().setBatch(Batch.newBuilder().addRequests(commit).addRequests(commit)),
-   Request.newBuilder().setClaim(Claim.newBuilder().setId(1).setRenewal(2).setReservation(Parts.keysOf(PART).setSince(3))),
-   Request.newBuilder().setCommit(PART),
-   Request.newBuilder().setClaim(Claim.newBuilder().setId(2).setPin(Pin.newBuilder().setBytes(4))),
-   Request.newBuilder().setClaim(Claim.newBuilder().setId(3).setFull("full")),
-   Request.newBuilder().setRelease(3));
- List<String> lines = new ArrayList<>();
- run(new LocalRange(1).machine, commands, lines);
- assertMatches("/format-2.txt", lines);
-}
+    @Test
+    void format_2_matches_its_golden_file() throws IOException {
+        Part.Builder add = Part.newBuilder()
+                .setReservation(9)
+                .addUpdates(Update.newBuilder()
+                        .setKey(bytes("a"))
+                        .setWrites(true)
+                        .addSteps(CounterStep.newBuilder().setAtLeast(0))
+                        .addSteps(CounterStep.newBuilder().setAdd(-1)));
+        Request.Builder commit = Request.newBuilder().setFormat(2).setCommit(add);
+        List<Request.Builder> commands = List.of(
+                Request.newBuilder()
+                        .setBatch(Batch.newBuilder().addRequests(commit).addRequests(commit)),
+                Request.newBuilder()
+                        .setClaim(Claim.newBuilder()
+                                .setId(1)
+                                .setRenewal(2)
+                                .setReservation(
+                                        Parts.keysOf(PART).setLocks(true).setSince(3))),
+                Request.newBuilder().setCommit(writing("x", "1")),
+                Request.newBuilder().setClaim(Claim.newBuilder().setId(4).setSlowAbove(1)),
+                Request.newBuilder().setCommit(PART),
+                Request.newBuilder()
+                        .setClaim(Claim.newBuilder()
+                                .setId(2)
+                                .setPin(Pin.newBuilder().setBytes(4))),
+                Request.newBuilder().setClaim(Claim.newBuilder().setId(3).setFull("full")),
+                Request.newBuilder().setRelease(3));
+        List<String> lines = new ArrayList<>();
+        run(new LocalRange(1).machine, commands, lines);
+        assertMatches("/format-2.txt", lines);
+    }
 
-private static void assertMatches(String file, List<String> lines) throws IOException {
+    private static void assertMatches(String file, List<String> lines) throws IOException {
         try (InputStream golden = requireNonNull(FormatsTest.class.getResourceAsStream(file))) {
             assertThat(String.join("\n", lines))
                     .isEqualToNormalizingNewlines(new String(golden.readAllBytes(), StandardCharsets.UTF_8).strip());

@@ -57,7 +57,7 @@ final class MutantLoader extends ClassLoader {
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
         // Generated messages have no planted bugs and use no other class of the library, so all loaders share them.
-if (!name.startsWith(OURS) || name.contains(".proto.")) {
+        if (!name.startsWith(OURS) || name.contains(".proto.")) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

@@ -132,11 +132,39 @@ final class RangeMutants {
 
     static List<Mutant> reads() {
         return List.of(
- of("machine/Commits", "CHECKED_KEY_IS_NOT_HELD", "a key that a transaction only checks may change before the commit", "part.addReads(readNow(state, update.getKey()));", ""),
- of("client/Time", "WAITS_FOR_A_WRONG_CLOCK", "commits wait for a timestamp that is far in the future", "if (isFromWrongClock(timestamp)) {", "if (false) {"),
- of("client/TransactionResolver", "WRONG_CLOCK_KEEPS_LOCKS", "prepared transactions do not expire while a range's clock is ahead", "caller.time.isFromWrongClock(answer.getClock())", "false"),
- of("upkeep/Maintenance", "CLOCK_IS_NOT_REPORTED", "a new client starts a view at a timestamp that a range has forgotten", "caller.reportClock(answer.getClock())", "Futures.done()"),
- of("machine/DiskRange", "WRITTEN_WITHIN_A_SLOT", "a replica writes the effects of a slot without the slot's number", "if (isInSlot) {", "if (false) {").foundBy("testkit.ranges.RangeReplicasTest.a_replica_in_a_store_equals_a_replica_in_the_heap"),
+                of(
+                        "machine/Commits",
+                        "CHECKED_KEY_IS_NOT_HELD",
+                        "a key that a transaction only checks may change before the commit",
+                        "part.addReads(readNow(state, update.getKey()));",
+                        ""),
+                of(
+                        "client/Time",
+                        "WAITS_FOR_A_WRONG_CLOCK",
+                        "commits wait for a timestamp that is far in the future",
+                        "if (isFromWrongClock(timestamp)) {",
+                        "if (false) {"),
+                of(
+                        "client/TransactionResolver",
+                        "WRONG_CLOCK_KEEPS_LOCKS",
+                        "prepared transactions do not expire while a range's clock is ahead",
+                        "caller.time.isFromWrongClock(answer.getClock())",
+                        "false"),
+                of(
+                                "upkeep/Maintenance",
+                                "CLOCK_IS_NOT_REPORTED",
+                                "a new client starts a view at a timestamp that a range has forgotten",
+                                "caller.reportClock(answer.getClock())",
+                                "Futures.done()")
+                        .foundBy(
+                                "ranges.upkeep.MaintenanceTest.a_new_client_starts_its_view_at_the_clock_of_a_range_that_is_ahead"),
+                of(
+                                "machine/DiskRange",
+                                "WRITTEN_WITHIN_A_SLOT",
+                                "a replica writes the effects of a slot without the slot's number",
+                                "if (isInSlot) {",
+                                "if (false) {")
+                        .foundBy("testkit.ranges.RangeReplicasTest.a_replica_in_a_store_equals_a_replica_in_the_heap"),
                 of(
                                 "client/Time",
                                 "SLOW_TIME_IS_BELIEVED",

@@ -39,7 +39,7 @@ final class ResponseWindow {
     private int seenLostConnections;
     private long seenLargeResponses;
     private boolean hasProgressed;
- private boolean isStalled; // Until the next response, only one call at a time may use the budget.
+    private boolean isStalled; // Until the next response, only one call at a time may use the budget.
     private long progressNanos;
     private long clientProgressNanos;
 
@@ -72,9 +72,9 @@ final class ResponseWindow {
     boolean admit(long outstanding) {
         peak = Math.max(peak, outstanding + 1);
         if (isStalled && inFlight > 0 && expectedBytes() >= LARGE_BYTES) {
- return false;
-}
-return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(this));
+            return false;
+        }
+        return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(this));
     }
 
     void resume(long now) {
@@ -119,7 +119,7 @@ return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(thi
         hasProgressed = true;
         seenLostConnections = budget.lostConnections();
         suspectedBytes = 0;
- isStalled = false;
+        isStalled = false;
         recentBytes = Math.max(bytes, recentBytes * 3 / 4);
         if (bytes >= LARGE_BYTES) {
             budget.onLargeResponse(bytes);
@@ -146,7 +146,7 @@ return outstanding < limit && (expectedBytes() < LARGE_BYTES || budget.admit(thi
             progressNanos = now;
         } else if (inFlight > 0 && (now - clientProgressNanos > STALL_NANOS || now - progressNanos > STALL_NANOS_MAX)) {
             generation++;
- isStalled = true;
+            isStalled = true;
             inFlight = 0;
             updateReservation();
         }

@@ -152,8 +152,8 @@ public final class AcceptedConnection extends Connection {
     @Override
     public void onOutOfMemory(OutOfMemoryError error) {
         if (sender != null) { // Closing a client's connection frees its buffers, so a client cannot stop the member.
-receiver.onOutOfMemory(error);
-}
+            receiver.onOutOfMemory(error);
+        }
     }
 
     @Override
