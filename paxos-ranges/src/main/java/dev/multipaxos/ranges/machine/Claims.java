@@ -113,8 +113,8 @@ final class Claims {
     }
 
     /**
-     * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The pause
-     * per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
+     * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The
+     * pause per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
      */
     long pauseNanos(Part part, long rangeBytes) {
         if (slowAbove <= 0 || rangeBytes <= slowAbove) {
