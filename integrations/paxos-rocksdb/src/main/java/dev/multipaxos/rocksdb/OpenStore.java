@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class OpenStore {
     private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);
-    static final Executor FLUSHES = flushThreads();
+    static final Executor FLUSHES = threads("paxos-rocksdb-flush");
 
     private final Database database;
     private final RocksMemory memory;
@@ -57,10 +57,10 @@ final class OpenStore {
         }
     }
 
-    private static Executor flushThreads() {
+    static Executor threads(String name) {
         ThreadPoolExecutor pool =
                 new ThreadPoolExecutor(4, 4, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> {
-                    Thread thread = new Thread(work, "paxos-rocksdb-flush");
+                    Thread thread = new Thread(work, name);
                     thread.setDaemon(true);
                     return thread;
                 });

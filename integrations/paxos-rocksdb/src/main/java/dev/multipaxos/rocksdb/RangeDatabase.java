@@ -1,5 +1,7 @@
 package dev.multipaxos.rocksdb;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
@@ -17,6 +19,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -30,7 +33,10 @@ final class RangeDatabase implements RangeStore.Open {
     /** A flush starts after this delay, because all ranges of a host usually request one at about the same time. */
     private static final long FLUSH_DELAY_MILLIS = 20;
 
-    private interface Call<T extends @Nullable Object> {
+    private static final long COMPACTION_PAUSE_MILLIS = 500;
+ private static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
+
+private interface Call<T extends @Nullable Object> {
         T on(RocksDB db) throws RocksDBException;
     }
 
@@ -38,11 +44,14 @@ final class RangeDatabase implements RangeStore.Open {
     private final Database database;
     private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     private final Set<Frozen> snapshots = ConcurrentHashMap.newKeySet();
-    private boolean isClosed; // guarded by closeLock
+    private final CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false).setCanceled(false);
+ private final AtomicBoolean isClosing = new AtomicBoolean();
+private boolean isClosed; // guarded by closeLock
 
     // These fields are guarded by this object's lock.
     private CompletableFuture<?> lastFlush = CompletableFuture.completedFuture(true);
     private boolean hasLastFlushStarted = true;
+ private CompletableFuture<?> lastCompaction = lastFlush;
 
     RangeDatabase(RocksStore store, Database database) {
         this.store = store;
@@ -134,10 +143,22 @@ final class RangeDatabase implements RangeStore.Open {
     @Override
     public void delete(Bytes from, Bytes to) {
         call(db -> {
-            db.deleteRange(database.writeOptions(), unwrap(from), unwrap(to));
-            return true;
-        });
-    }
+            db.deleteRange(database.writeOptions(), unwrap(from), unwrap(to)); return true; });
+ reclaim(from, to);
+}
+
+@Override
+public synchronized void reclaim(Bytes from, Bytes to) {
+ lastCompaction = lastCompaction.thenRunAsync(() -> compact(from, to), CompletableFuture.delayedExecutor(COMPACTION_PAUSE_MILLIS, TimeUnit.MILLISECONDS, COMPACTIONS));
+}
+
+/** If a compaction fails, the store's next call reports the failure. */
+private void compact(Bytes from, Bytes to) {
+ call(db -> {
+  db.compactRange(null, unwrap(from), unwrap(to), compaction);
+  return true;
+ });
+}
 
     @Override
     public synchronized CompletableFuture<?> flush() {
@@ -171,15 +192,18 @@ final class RangeDatabase implements RangeStore.Open {
 
     @Override
     public void close() {
-        closeLock.writeLock().lock();
-        try {
-            if (!isClosed) {
-                isClosed = true;
-                snapshots.forEach(frozen -> database.db().releaseSnapshot(frozen.snapshot));
-                snapshots.clear();
-                database.close();
-            }
-        } finally {
+        if (isClosing.getAndSet(true)) {
+ return;
+}
+compaction.setCanceled(true);
+closeLock.writeLock().lock();
+try {
+ isClosed = true;
+ snapshots.forEach(frozen -> database.db().releaseSnapshot(frozen.snapshot));
+ snapshots.clear();
+ database.close();
+ compaction.close();
+} finally {
             closeLock.writeLock().unlock();
         }
     }

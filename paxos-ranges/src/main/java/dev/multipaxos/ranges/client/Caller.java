@@ -28,7 +28,7 @@ public final class Caller {
 
     private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
 
-    private static final long REPORTED_LEAD_MICROS = 1_000_000;
+    
     private static final long REPORT_EVERY_MICROS = 20_000_000;
 
     final Groups groups;
@@ -80,16 +80,18 @@ public final class Caller {
     /**
      * Reports the highest known range clock to the directory: occasionally, or often while that clock is ahead of real
      * time. New clients start their views from it, and not at a timestamp that one of the ranges no longer retains.
-     *
-     * @param reported the clock that the directory already knows
      */
-    public CompletableFuture<?> reportClock(long reported) {
+public CompletableFuture<?> reportClock() {
+ return read(GroupNames.DIRECTORY, Groups.Reach.LEADER, Request.newBuilder().setKnows(GroupNames.FIRST)).thenCompose(answer -> reportClock(answer.getClock()));
+}
+
+private CompletableFuture<?> reportClock(long reported) {
         if (!hasFormat2() || seen() <= reported) {
             return Futures.done();
         }
         return time.now()
                 .thenCompose(now -> seen()
-                                <= Math.min(now.getLatest() + REPORTED_LEAD_MICROS, reported + REPORT_EVERY_MICROS)
+                                <= Math.min(now.getLatest() + Time.AHEAD_MICROS, reported + REPORT_EVERY_MICROS)
                         ? Futures.done()
                         : propose(GroupNames.DIRECTORY, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                                 .thenAccept(heard -> {}));

@@ -72,7 +72,7 @@ public final class SnapshotRead implements Source {
                 ? read(keys, limit, reach, retryBackoff)
                 : client.routes
                         .find(keys.start())
-                        .thenCompose(found -> client.caller.time.refreshForView())
+                        .thenCompose(found -> client.caller.time.refreshForView(client.caller.seen()))
                         .thenCompose(refreshed -> client.caller.time.now())
                         .thenCompose(now -> {
                             long seen = client.caller.seen();

@@ -34,7 +34,12 @@ final class Time {
     /** A range's clock gains one microsecond per commit while it is ahead. This margin covers those commits. */
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
-    /** How long the first view of an idle client waits for the directory. */
+    /** A range clock that leads real time by more than this is tracked closely through the directory. */
+ static final long AHEAD_MICROS = 1_000_000;
+
+private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
+
+/** How long the first view of an idle client waits for the directory. */
     private static final long REFRESH_NANOS_MAX = 200_000_000;
 
     // How long a reading from a host is used before a new one is requested.
@@ -89,8 +94,10 @@ final class Time {
      * Queries the directory if no view has done so recently, because its response reports range clocks that are ahead.
      * A directory that is unavailable causes only a short delay.
      */
-    CompletableFuture<?> refreshForView() {
-        if (groups.nanoTime() - refreshedNanos < HYBRID_NANOS) {
+    CompletableFuture<?> refreshForView(long seen) {
+ Reading reading = last;
+ boolean isAhead = reading != null && seen > now(reading).getLatest() + AHEAD_MICROS;
+ if (groups.nanoTime() - refreshedNanos < (isAhead ? REFRESH_IF_AHEAD_NANOS : HYBRID_NANOS)) {
             return Futures.done();
         }
         return viewRefresh.join(() -> CompletableFuture.anyOf(remoteClock.get(), groups.sleep(REFRESH_NANOS_MAX))

@@ -32,7 +32,9 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
     /** Changes of this size are written without waiting for the timer, so that no write delays the range for long. */
     private static final long BATCH_BYTES = 4 << 20;
 
-    private final DiskRanges ranges;
+    private static final long RECLAIMED_BYTES_MIN = 1 << 20;
+
+private final DiskRanges ranges;
     private final RangeStore.Open store;
     private final int number;
     private final RangeMachine machine;
@@ -42,6 +44,7 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
     private long slot;
     private long writtenSlot;
     private long accountedBytes;
+ private long peakBytes; // the range's largest size since the store last reclaimed its space
     private boolean isInSlot;
     private boolean isWriteDue;
     private boolean wasUsed; // since the last tick
@@ -101,6 +104,7 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
     public synchronized Answer apply(Context at, Request command) {
         checkHealthy();
         isInSlot = true;
+ peakBytes = Math.max(peakBytes, generation.versions.bytes());
         return machine.apply(at, command);
     }
 
@@ -161,14 +165,24 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
             isWriteDue = true;
         } else if (!isClosed && failure == null) {
             write();
-            if (!wasUsed && accountedBytes > 0 && ranges.isCacheTight()) {
+            reclaimIfShrunk();
+if (!wasUsed && accountedBytes > 0 && ranges.isCacheTight()) {
                 evict();
             }
         }
         wasUsed = false;
     }
 
-    private void write() {
+    /** A store that receives few writes might otherwise keep the deleted data indefinitely. */
+private void reclaimIfShrunk() {
+ long bytes = generation.versions.bytes();
+ if (peakBytes > 3 * bytes + RECLAIMED_BYTES_MIN) {
+  peakBytes = bytes;
+  store.reclaim(Rows.prefix(number, 0), Rows.prefix(number + 1, 0));
+ }
+}
+
+private void write() {
         checkHealthy();
         isWriteDue = false;
         if (slot != writtenSlot) {

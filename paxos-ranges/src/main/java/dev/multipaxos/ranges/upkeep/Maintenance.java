@@ -62,6 +62,7 @@ public final class Maintenance {
         keepers = present;
         if (isBootstrapped && !present.isEmpty()) {
             transferring.run(() -> transfer(present.keySet()));
+ clockReport.run(caller::reportClock);
         }
     }
 
@@ -101,7 +102,7 @@ public final class Maintenance {
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
-            clockReport.run(() -> caller.reportClock(answer.getClock()));
+            
             long last = lastTransfer;
             Optional<Transfer> next = answer.getTransfersList().stream()
                     .filter(transfer -> led.contains(transfer.getFrom()))

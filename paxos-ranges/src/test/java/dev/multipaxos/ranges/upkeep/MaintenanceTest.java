@@ -47,7 +47,8 @@ class MaintenanceTest {
     @Test
     void a_new_client_starts_its_view_at_the_clock_of_a_range_that_is_ahead() {
         DirectoryMachine directory = new DirectoryMachine(Interval::getDefaultInstance, () -> true);
-        ScriptedGroups groups = new ScriptedGroups(request -> completedFuture(
+        // The report must not wait for a split or merge, so that task never ends here.
+ScriptedGroups groups = new ScriptedGroups(request -> request.hasTransfers() ? new CompletableFuture<>() : completedFuture(
                 switch (request.getKindCase()) {
                     case DESCRIBE ->
                         Answer.newBuilder()
