@@ -102,7 +102,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Keeps this server's ranges on disk, so that they can be larger than the heap. By default they are kept in the
          * heap. A server that already has ranges in the heap moves them to the store when it starts. Set the store at
- * every later start too. Servers with and without a store can be mixed in a cluster.
+         * every later start too. Servers with and without a store can be mixed in a cluster.
          *
          * @param store the store, such as {@code RocksRangeStore.at(directory)} from {@code paxos-rocksdb}
          * @return this

@@ -80,14 +80,15 @@ public interface RangeStore {
         void delete(Bytes from, Bytes to);
 
         /**
- * Reports that most rows between two keys were deleted, so that the store can free their space in the background.
- *
- * @param from the lowest key, inclusive
- * @param to the highest key, exclusive
- */
-default void reclaim(Bytes from, Bytes to) {}
+         * Reports that most rows between two keys were deleted, so that the store can free their space in the
+         * background.
+         *
+         * @param from the lowest key, inclusive
+         * @param to the highest key, exclusive
+         */
+        default void reclaim(Bytes from, Bytes to) {}
 
-/** {@return a future that completes when all changes made before this call are durable} */
+        /** {@return a future that completes when all changes made before this call are durable} */
         CompletableFuture<?> flush();
 
         /** {@return a reader that sees no later changes} */

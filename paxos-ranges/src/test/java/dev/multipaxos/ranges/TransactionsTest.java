@@ -1,30 +1,32 @@
 package dev.multipaxos.ranges;
 
-import java.util.Optional;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.RangeAdmin;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
-import org.junit.jupiter.api.AfterAll;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.BeforeAll;
-import dev.multipaxos.Codec;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.Map;
 import java.util.Objects;
-import java.nio.file.Path;
-import dev.multipaxos.PaxosException;
-import org.junit.jupiter.api.io.TempDir;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Checks and additions, batched reads, asynchronous transactions and fairness, on three servers. */
 @Timeout(300)
 class TransactionsTest {
@@ -36,7 +38,9 @@ class TransactionsTest {
     static void start(@TempDir Path directory) {
         servers = new Servers(directory);
         ranges = servers.client;
-        Servers.await("all hosts read format 2", () -> !ranges.status().isEmpty() && ranges.client.caller().hasFormat2());
+        Servers.await(
+                "all hosts read format 2",
+                () -> !ranges.status().isEmpty() && ranges.client.caller().hasFormat2());
     }
 
     @AfterAll
@@ -52,7 +56,9 @@ class TransactionsTest {
     }
 
     private static void assertFails(CheckFailedException.Reason reason, Consumer<Transaction> work) {
-        assertThatExceptionOfType(CheckFailedException.class).isThrownBy(() -> run(work)).matches(failure -> failure.reason() == reason);
+        assertThatExceptionOfType(CheckFailedException.class)
+                .isThrownBy(() -> run(work))
+                .matches(failure -> failure.reason() == reason);
     }
 
     @Test
@@ -61,15 +67,20 @@ class TransactionsTest {
         ranges.split(table, "m");
         for (List<String> pair : List.of(List.of("a", "z"), List.of("y", "b"), List.of("c", "d"))) {
             table.put(pair.get(0), 100L);
-            List<CompletableFuture<Boolean>> transfers = IntStream.range(0, 30).mapToObj(count -> ranges.transactAsync(tx -> {
-                tx.require(table, pair.get(0), 7);
-                tx.add(table, pair.get(0), -7);
-                tx.add(table, pair.get(1), 7);
-                return completedFuture(true);
-            }).exceptionally(failure -> {
-                assertThat(failure).hasMessageContaining("overdraft/" + pair.get(0) + " is 2, but the transaction requires at least 7");
-                return false;
-            })).toList();
+            List<CompletableFuture<Boolean>> transfers = IntStream.range(0, 30)
+                    .mapToObj(count -> ranges.transactAsync(tx -> {
+                                tx.require(table, pair.get(0), 7);
+                                tx.add(table, pair.get(0), -7);
+                                tx.add(table, pair.get(1), 7);
+                                return completedFuture(true);
+                            })
+                            .exceptionally(failure -> {
+                                assertThat(failure)
+                                        .hasMessageContaining("overdraft/" + pair.get(0)
+                                                + " is 2, but the transaction requires at least 7");
+                                return false;
+                            }))
+                    .toList();
 
             assertThat(transfers.stream().filter(CompletableFuture::join)).hasSize(14);
             assertThat(ranges.transact(tx -> tx.getAll(table, pair)).values()).containsExactly(2L, 98L);
@@ -102,29 +113,32 @@ class TransactionsTest {
             tx.delete(table, "a");
             tx.add(table, "b", Long.MAX_VALUE);
         });
-        assertThat(ranges.view(view -> view.getAll(table, List.of("c", "d", "a", "b", "a"))).toString()).isEqualTo("{c=-3, a=6, b=21}");
+        assertThat(ranges.view(view -> view.getAll(table, List.of("c", "d", "a", "b", "a")))
+                        .toString())
+                .isEqualTo("{c=-3, a=6, b=21}");
     }
 
     @Test
-void the_examples_of_the_guide_work() {
- Table<String, Long> accounts = servers.numbers("guide");
- accounts.put("alice", 100L);
- ranges.transact(tx -> {
-     tx.require(accounts, "alice", 30);
-     tx.add(accounts, "alice", -30);
-     tx.add(accounts, "zoe", 30);
-     return null;
- });
- CompletableFuture<Void> doubled = ranges.transactAsync(tx -> {
-     var balances = tx.getAll(accounts, List.of("alice", "zoe"));
-     return balances.thenAccept(all -> all.forEach((name, value) -> tx.put(accounts, name, 2 * value)));
- });
- doubled.join();
+    void the_examples_of_the_guide_work() {
+        Table<String, Long> accounts = servers.numbers("guide");
+        accounts.put("alice", 100L);
+        ranges.transact(tx -> {
+            tx.require(accounts, "alice", 30);
+            tx.add(accounts, "alice", -30);
+            tx.add(accounts, "zoe", 30);
+            return null;
+        });
+        CompletableFuture<Void> doubled = ranges.transactAsync(tx -> {
+            var balances = tx.getAll(accounts, List.of("alice", "zoe"));
+            return balances.thenAccept(all -> all.forEach((name, value) -> tx.put(accounts, name, 2 * value)));
+        });
+        doubled.join();
 
- assertThat(List.of(accounts.get("alice"), accounts.get("zoe"))).containsExactly(Optional.of(140L), Optional.of(60L));
-}
+        assertThat(List.of(accounts.get("alice"), accounts.get("zoe")))
+                .containsExactly(Optional.of(140L), Optional.of(60L));
+    }
 
-@Test
+    @Test
     void an_addition_to_a_value_that_is_no_number_fails() {
         ranges.table("text", Codec.utf8(), Codec.utf8()).put("a", "12");
 
@@ -139,17 +153,22 @@ void the_examples_of_the_guide_work() {
 
         Map<Long, String> found = ranges.view(view -> view.getAll(table, keys));
 
-        assertThat(found).hasSize(12).allSatisfy((key, value) -> assertThat(value).startsWith(key + "x"));
+        assertThat(found)
+                .hasSize(12)
+                .allSatisfy((key, value) -> assertThat(value).startsWith(key + "x"));
     }
 
     @Test
     void asynchronous_transactions_on_one_key_all_commit_once() {
         Table<String, Long> table = servers.numbers("sequence");
-        List<CompletableFuture<Long>> numbers = IntStream.range(0, 50).mapToObj(count -> ranges.transactAsync(tx -> tx.scan(table, null, null, 1).thenApply(found -> {
-            long next = found.isEmpty() ? 1 : found.get(0).value() + 1;
-            tx.put(table, "next", next);
-            return next;
-        }))).toList();
+        List<CompletableFuture<Long>> numbers = IntStream.range(0, 50)
+                .mapToObj(count ->
+                        ranges.transactAsync(tx -> tx.scan(table, null, null, 1).thenApply(found -> {
+                            long next = found.isEmpty() ? 1 : found.get(0).value() + 1;
+                            tx.put(table, "next", next);
+                            return next;
+                        })))
+                .toList();
 
         assertThat(numbers.stream().map(CompletableFuture::join)).doesNotHaveDuplicates();
         assertThat(table.get("next")).contains(50L);
@@ -160,9 +179,10 @@ void the_examples_of_the_guide_work() {
         Table<String, Long> table = servers.numbers("blocking");
 
         assertThatThrownBy(ranges.transactAsync(tx -> tx.get(table, "a").thenApply(value -> {
-            tx.put(table, "a", 1L);
-            return table.get("b");
-        }))::join).hasMessageContaining("must not block");
+                    tx.put(table, "a", 1L);
+                    return table.get("b");
+                }))::join)
+                .hasMessageContaining("must not block");
         assertThat(table.get("a")).isEmpty();
     }
 
@@ -174,9 +194,8 @@ void the_examples_of_the_guide_work() {
             Table<String, Long> theirs = other.table("priority", Codec.utf8(), Codec.int64());
             run(tx -> {
                 long sum = tx.scan(table).mapToLong(Table.Entry::value).sum();
-                
+
                 CompletableFuture<Boolean> rival = other.transactAsync(inner -> {
-                    
                     inner.add(theirs, "hot", 1);
                     return completedFuture(true);
                 });
@@ -192,14 +211,23 @@ void the_examples_of_the_guide_work() {
     }
 
     private static long reservations() {
-        return new RangeAdmin(ranges.client.caller()).describe().join().stream().map(RangeAdmin.Described::summary).filter(Objects::nonNull)
-                .flatMap(summary -> summary.getClaimsList().stream()).filter(Claim::hasReservation).map(Claim::getId).distinct().count();
+        return new RangeAdmin(ranges.client.caller())
+                .describe().join().stream()
+                        .map(RangeAdmin.Described::summary)
+                        .filter(Objects::nonNull)
+                        .flatMap(summary -> summary.getClaimsList().stream())
+                        .filter(Claim::hasReservation)
+                        .map(Claim::getId)
+                        .distinct()
+                        .count();
     }
 
     @Test
     void a_full_heap_refuses_new_data_until_data_is_deleted(@TempDir Path directory) {
         AtomicInteger started = new AtomicInteger(); // Only one of the three servers has a low limit.
-        try (Servers small = new Servers(directory, host -> RangeServer.on(host).heapBytes(started.incrementAndGet() == 3 ? 3 << 20 : 1 << 30))) {
+        try (Servers small = new Servers(
+                directory,
+                host -> RangeServer.on(host).heapBytes(started.incrementAndGet() == 3 ? 3 << 20 : 1 << 30))) {
             Table<Long, String> table = small.client.table("rows", Codec.int64(), Codec.utf8());
             String value = "x".repeat(50_000);
             AtomicLong rows = new AtomicLong();

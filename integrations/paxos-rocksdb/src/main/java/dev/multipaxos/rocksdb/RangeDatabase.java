@@ -1,7 +1,5 @@
 package dev.multipaxos.rocksdb;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.Executor;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
@@ -10,16 +8,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
-import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -34,9 +34,9 @@ final class RangeDatabase implements RangeStore.Open {
     private static final long FLUSH_DELAY_MILLIS = 20;
 
     private static final long COMPACTION_PAUSE_MILLIS = 500;
- private static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
+    private static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
 
-private interface Call<T extends @Nullable Object> {
+    private interface Call<T extends @Nullable Object> {
         T on(RocksDB db) throws RocksDBException;
     }
 
@@ -44,14 +44,15 @@ private interface Call<T extends @Nullable Object> {
     private final Database database;
     private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     private final Set<Frozen> snapshots = ConcurrentHashMap.newKeySet();
-    private final CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false).setCanceled(false);
- private final AtomicBoolean isClosing = new AtomicBoolean();
-private boolean isClosed; // guarded by closeLock
+    private final CompactRangeOptions compaction =
+            new CompactRangeOptions().setExclusiveManualCompaction(false).setCanceled(false);
+    private final AtomicBoolean isClosing = new AtomicBoolean();
+    private boolean isClosed; // guarded by closeLock
 
     // These fields are guarded by this object's lock.
     private CompletableFuture<?> lastFlush = CompletableFuture.completedFuture(true);
     private boolean hasLastFlushStarted = true;
- private CompletableFuture<?> lastCompaction = lastFlush;
+    private CompletableFuture<?> lastCompaction = lastFlush;
 
     RangeDatabase(RocksStore store, Database database) {
         this.store = store;
@@ -143,22 +144,26 @@ private boolean isClosed; // guarded by closeLock
     @Override
     public void delete(Bytes from, Bytes to) {
         call(db -> {
-            db.deleteRange(database.writeOptions(), unwrap(from), unwrap(to)); return true; });
- reclaim(from, to);
-}
+            db.deleteRange(database.writeOptions(), unwrap(from), unwrap(to));
+            return true;
+        });
+        reclaim(from, to);
+    }
 
-@Override
-public synchronized void reclaim(Bytes from, Bytes to) {
- lastCompaction = lastCompaction.thenRunAsync(() -> compact(from, to), CompletableFuture.delayedExecutor(COMPACTION_PAUSE_MILLIS, TimeUnit.MILLISECONDS, COMPACTIONS));
-}
+    @Override
+    public synchronized void reclaim(Bytes from, Bytes to) {
+        lastCompaction = lastCompaction.thenRunAsync(
+                () -> compact(from, to),
+                CompletableFuture.delayedExecutor(COMPACTION_PAUSE_MILLIS, TimeUnit.MILLISECONDS, COMPACTIONS));
+    }
 
-/** If a compaction fails, the store's next call reports the failure. */
-private void compact(Bytes from, Bytes to) {
- call(db -> {
-  db.compactRange(null, unwrap(from), unwrap(to), compaction);
-  return true;
- });
-}
+    /** If a compaction fails, the store's next call reports the failure. */
+    private void compact(Bytes from, Bytes to) {
+        call(db -> {
+            db.compactRange(null, unwrap(from), unwrap(to), compaction);
+            return true;
+        });
+    }
 
     @Override
     public synchronized CompletableFuture<?> flush() {
@@ -193,17 +198,17 @@ private void compact(Bytes from, Bytes to) {
     @Override
     public void close() {
         if (isClosing.getAndSet(true)) {
- return;
-}
-compaction.setCanceled(true);
-closeLock.writeLock().lock();
-try {
- isClosed = true;
- snapshots.forEach(frozen -> database.db().releaseSnapshot(frozen.snapshot));
- snapshots.clear();
- database.close();
- compaction.close();
-} finally {
+            return;
+        }
+        compaction.setCanceled(true);
+        closeLock.writeLock().lock();
+        try {
+            isClosed = true;
+            snapshots.forEach(frozen -> database.db().releaseSnapshot(frozen.snapshot));
+            snapshots.clear();
+            database.close();
+            compaction.close();
+        } finally {
             closeLock.writeLock().unlock();
         }
     }

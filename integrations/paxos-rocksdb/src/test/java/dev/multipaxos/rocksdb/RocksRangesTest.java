@@ -1,33 +1,33 @@
 package dev.multipaxos.rocksdb;
 
-import dev.multipaxos.ranges.machine.DiskRanges;
-import com.google.protobuf.ByteString;
-import java.io.File;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.Optional;
-import dev.multipaxos.StateMachine;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Retention;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.ranges.proto.RangesProto;
 import dev.multipaxos.ranges.RangeServer;
 import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.machine.DiskRanges;
+import dev.multipaxos.ranges.proto.RangesProto;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.File;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -130,39 +130,44 @@ class RocksRangesTest {
         awaitCaughtUp();
     }
 
-@Test
-void a_range_that_has_shrunk_frees_its_disk_space() throws IOException {
- record At(long slot, Instant logTime) implements StateMachine.Context {}
- try (DiskRanges ranges = new DiskRanges(RocksRangeStore.at(directory), 1 << 20, name -> Optional::empty)) {
-  ranges.attach(1);
-  var range = ranges.make("ranges/1", 1);
-  range.open(entry -> {});
-  for (int slot = 1; slot <= 60; slot++) { // 20 values are written and deleted, and then their history expires.
-    var command = RangesProto.Request.newBuilder();
-    var part = command.getCommitBuilder();
-    if (slot <= 40) {
-      var write = part.addWritesBuilder().setKey(ByteString.copyFromUtf8("k" + slot % 20));
-      if (slot <= 20) {
-        byte[] value = new byte[100_000];
-        random.nextBytes(value);
-        write.setValue(ByteString.copyFrom(value));
-      }
+    @Test
+    void a_range_that_has_shrunk_frees_its_disk_space() throws IOException {
+        record At(long slot, Instant logTime) implements StateMachine.Context {}
+        try (DiskRanges ranges = new DiskRanges(RocksRangeStore.at(directory), 1 << 20, name -> Optional::empty)) {
+            ranges.attach(1);
+            var range = ranges.make("ranges/1", 1);
+            range.open(entry -> {});
+            for (int slot = 1;
+                    slot <= 60;
+                    slot++) { // 20 values are written and deleted, and then their history expires.
+                var command = RangesProto.Request.newBuilder();
+                var part = command.getCommitBuilder();
+                if (slot <= 40) {
+                    var write = part.addWritesBuilder().setKey(ByteString.copyFromUtf8("k" + slot % 20));
+                    if (slot <= 20) {
+                        byte[] value = new byte[100_000];
+                        random.nextBytes(value);
+                        write.setValue(ByteString.copyFrom(value));
+                    }
+                }
+                range.apply(new At(slot, Instant.ofEpochSecond(10L * slot)), command.build());
+                range.executed(slot, List.of());
+                if (slot == 20) {
+                    range.requestFlush().join();
+                    assertThat(tableBytes()).isGreaterThan(2_000_000);
+                }
+            }
+
+            ranges.tick();
+
+            await().atMost(LONG).until(() -> tableBytes() < 50_000);
+        }
     }
-    range.apply(new At(slot, Instant.ofEpochSecond(10L * slot)), command.build());
-    range.executed(slot, List.of());
-    if (slot == 20) {
-      range.requestFlush().join();
-      assertThat(tableBytes()).isGreaterThan(2_000_000);
+
+    private long tableBytes() {
+        return Stream.of(directory.resolve("db-0").toFile().listFiles())
+                .filter(file -> file.getName().endsWith(".sst"))
+                .mapToLong(File::length)
+                .sum();
     }
-  }
-
-  ranges.tick();
-
-  await().atMost(LONG).until(() -> tableBytes() < 50_000);
- }
-}
-
-private long tableBytes() {
- return Stream.of(directory.resolve("db-0").toFile().listFiles()).filter(file -> file.getName().endsWith(".sst")).mapToLong(File::length).sum();
-}
 }

@@ -337,18 +337,18 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         stop(cause);
         NodeLog.setLogContext(this);
         if (StoreFailedException.unwrap(cause) instanceof StoreFailedException store) {
- // The store may be shared with other groups, and its message has the remedy.
- LOG.error("stopped on host {}: {}", own.host(), store.getMessage(), cause);
-} else {
-LOG.error(
-                "stopped on host {}; the other groups continue. Restarting the host retries the"
-                        + " group. If the group's other hosts form a working majority, move({}, {})"
-                        + " rebuilds this replica from them",
-                own.host(),
-                own.host(),
-                own.host(),
-                cause);
-}
+            // The store may be shared with other groups, and its message has the remedy.
+            LOG.error("stopped on host {}: {}", own.host(), store.getMessage(), cause);
+        } else {
+            LOG.error(
+                    "stopped on host {}; the other groups continue. Restarting the host retries the"
+                            + " group. If the group's other hosts form a working majority, move({}, {})"
+                            + " rebuilds this replica from them",
+                    own.host(),
+                    own.host(),
+                    own.host(),
+                    cause);
+        }
         NodeLog.setLogContext(null);
         String name = entry.name();
         host.herald().dispatch(listener -> listener.groupStopped(name, cause));

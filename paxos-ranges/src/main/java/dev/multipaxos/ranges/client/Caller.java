@@ -28,7 +28,6 @@ public final class Caller {
 
     private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
 
-    
     private static final long REPORT_EVERY_MICROS = 20_000_000;
 
     final Groups groups;
@@ -81,11 +80,15 @@ public final class Caller {
      * Reports the highest known range clock to the directory: occasionally, or often while that clock is ahead of real
      * time. New clients start their views from it, and not at a timestamp that one of the ranges no longer retains.
      */
-public CompletableFuture<?> reportClock() {
- return read(GroupNames.DIRECTORY, Groups.Reach.LEADER, Request.newBuilder().setKnows(GroupNames.FIRST)).thenCompose(answer -> reportClock(answer.getClock()));
-}
+    public CompletableFuture<?> reportClock() {
+        return read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setKnows(GroupNames.FIRST))
+                .thenCompose(answer -> reportClock(answer.getClock()));
+    }
 
-private CompletableFuture<?> reportClock(long reported) {
+    private CompletableFuture<?> reportClock(long reported) {
         if (!hasFormat2() || seen() <= reported) {
             return Futures.done();
         }

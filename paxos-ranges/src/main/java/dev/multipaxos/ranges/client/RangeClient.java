@@ -43,10 +43,10 @@ public final class RangeClient {
     }
 
     public Caller caller() {
- return caller;
-}
+        return caller;
+    }
 
-public ClientTransaction transaction() {
+    public ClientTransaction transaction() {
         return new ClientTransaction(this);
     }
 

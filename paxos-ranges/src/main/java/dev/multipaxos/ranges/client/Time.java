@@ -35,11 +35,11 @@ final class Time {
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
     /** A range clock that leads real time by more than this is tracked closely through the directory. */
- static final long AHEAD_MICROS = 1_000_000;
+    static final long AHEAD_MICROS = 1_000_000;
 
-private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
+    private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
 
-/** How long the first view of an idle client waits for the directory. */
+    /** How long the first view of an idle client waits for the directory. */
     private static final long REFRESH_NANOS_MAX = 200_000_000;
 
     // How long a reading from a host is used before a new one is requested.
@@ -95,9 +95,9 @@ private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
      * A directory that is unavailable causes only a short delay.
      */
     CompletableFuture<?> refreshForView(long seen) {
- Reading reading = last;
- boolean isAhead = reading != null && seen > now(reading).getLatest() + AHEAD_MICROS;
- if (groups.nanoTime() - refreshedNanos < (isAhead ? REFRESH_IF_AHEAD_NANOS : HYBRID_NANOS)) {
+        Reading reading = last;
+        boolean isAhead = reading != null && seen > now(reading).getLatest() + AHEAD_MICROS;
+        if (groups.nanoTime() - refreshedNanos < (isAhead ? REFRESH_IF_AHEAD_NANOS : HYBRID_NANOS)) {
             return Futures.done();
         }
         return viewRefresh.join(() -> CompletableFuture.anyOf(remoteClock.get(), groups.sleep(REFRESH_NANOS_MAX))

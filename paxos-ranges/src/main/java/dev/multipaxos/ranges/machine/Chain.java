@@ -93,8 +93,8 @@ class Chain {
     /** Adds a version whose timestamp is not in the chain yet. */
     final void add(Version version) {
         Version overwritten = version;
- boolean isNewest = newest == null || newest.getTimestamp() < version.getTimestamp();
- if (isNewest) {
+        boolean isNewest = newest == null || newest.getTimestamp() < version.getTimestamp();
+        if (isNewest) {
             overwritten = newest;
             newest = version;
         }
@@ -114,7 +114,7 @@ class Chain {
         Block block = blocks.get(place);
         List<Version> versions = versions(block);
         int index = wasNewest ? versions.size() : versionsUpTo(versions, version.getTimestamp());
- boolean isLast = index == versions.size();
+        boolean isLast = index == versions.size();
         if (block.bytes >= BLOCK_BYTES) {
             if (isLast || index == 0) {
                 insertBlock(isLast ? place + 1 : place, List.of(version));
@@ -165,11 +165,11 @@ class Chain {
 
     /** {@return the number of blocks that start at or below a timestamp} */
     private int blocksUpTo(long timestamp) {
- if (blocks.isEmpty() || blocks.get(blocks.size() - 1).lowest <= timestamp) {
- return blocks.size();
- }
- int low = 0;
-for (int high = blocks.size(); low < high; ) {
+        if (blocks.isEmpty() || blocks.get(blocks.size() - 1).lowest <= timestamp) {
+            return blocks.size();
+        }
+        int low = 0;
+        for (int high = blocks.size(); low < high; ) {
             int middle = (low + high) >>> 1;
             if (blocks.get(middle).lowest <= timestamp) {
                 low = middle + 1;

@@ -34,7 +34,7 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
 
     private static final long RECLAIMED_BYTES_MIN = 1 << 20;
 
-private final DiskRanges ranges;
+    private final DiskRanges ranges;
     private final RangeStore.Open store;
     private final int number;
     private final RangeMachine machine;
@@ -44,7 +44,7 @@ private final DiskRanges ranges;
     private long slot;
     private long writtenSlot;
     private long accountedBytes;
- private long peakBytes; // the range's largest size since the store last reclaimed its space
+    private long peakBytes; // the range's largest size since the store last reclaimed its space
     private boolean isInSlot;
     private boolean isWriteDue;
     private boolean wasUsed; // since the last tick
@@ -104,7 +104,7 @@ private final DiskRanges ranges;
     public synchronized Answer apply(Context at, Request command) {
         checkHealthy();
         isInSlot = true;
- peakBytes = Math.max(peakBytes, generation.versions.bytes());
+        peakBytes = Math.max(peakBytes, generation.versions.bytes());
         return machine.apply(at, command);
     }
 
@@ -166,7 +166,7 @@ private final DiskRanges ranges;
         } else if (!isClosed && failure == null) {
             write();
             reclaimIfShrunk();
-if (!wasUsed && accountedBytes > 0 && ranges.isCacheTight()) {
+            if (!wasUsed && accountedBytes > 0 && ranges.isCacheTight()) {
                 evict();
             }
         }
@@ -174,15 +174,15 @@ if (!wasUsed && accountedBytes > 0 && ranges.isCacheTight()) {
     }
 
     /** A store that receives few writes might otherwise keep the deleted data indefinitely. */
-private void reclaimIfShrunk() {
- long bytes = generation.versions.bytes();
- if (peakBytes > 3 * bytes + RECLAIMED_BYTES_MIN) {
-  peakBytes = bytes;
-  store.reclaim(Rows.prefix(number, 0), Rows.prefix(number + 1, 0));
- }
-}
+    private void reclaimIfShrunk() {
+        long bytes = generation.versions.bytes();
+        if (peakBytes > 3 * bytes + RECLAIMED_BYTES_MIN) {
+            peakBytes = bytes;
+            store.reclaim(Rows.prefix(number, 0), Rows.prefix(number + 1, 0));
+        }
+    }
 
-private void write() {
+    private void write() {
         checkHealthy();
         isWriteDue = false;
         if (slot != writtenSlot) {

@@ -54,7 +54,8 @@ final class Summaries {
                     state.versions.in(rest, null),
                     Version::getKey,
                     Versions::bytes,
-                    Math.max(state.versions.bytes(), 2 * search.getKeepBytes()), stepBytes)) {
+                    Math.max(state.versions.bytes(), 2 * search.getKeepBytes()),
+                    stepBytes)) {
                 return summary.setSearch(search);
             }
         } else if (query.getDescribe() == Measure.CALLS) {

@@ -65,7 +65,8 @@ final class TransferSteps {
         long examined = 0;
         long bytes = 0;
         for (Version version : candidates(state, export)) {
-            if (version.getTimestamp() > export.getSince() && (export.getUntil() == 0 || version.getTimestamp() <= export.getUntil())) {
+            if (version.getTimestamp() > export.getSince()
+                    && (export.getUntil() == 0 || version.getTimestamp() <= export.getUntil())) {
                 piece.addVersions(version);
                 bytes += version.getSerializedSize();
             }
@@ -85,7 +86,8 @@ final class TransferSteps {
         }
         List<Version> written = state.recent
                 .above(export.getSince(), keys)
-                .filter(id -> export.getUntil() == 0 || id.timestamp() <= export.getUntil()).map(id -> Versions.version(id.key(), id.timestamp(), null))
+                .filter(id -> export.getUntil() == 0 || id.timestamp() <= export.getUntil())
+                .map(id -> Versions.version(id.key(), id.timestamp(), null))
                 .filter(version -> after == null || Versions.ORDER.compare(version, after) > 0)
                 .sorted(Versions.ORDER)
                 .toList();
@@ -163,7 +165,9 @@ final class TransferSteps {
                 .filter(version -> keys.contains(version.getKey()))
                 .forEach(state.versions::add);
         // A pin below the horizon has no effect, and must not replace a later pin of the same backup.
-piece.getPinsList().stream().filter(claim -> claim.getPin().getTimestamp() >= state.horizon()).forEach(state.claims::put);
+        piece.getPinsList().stream()
+                .filter(claim -> claim.getPin().getTimestamp() >= state.horizon())
+                .forEach(state.claims::put);
         state.taking = taking.toBuilder()
                 .setCopied(Math.max(taking.getCopied(), piece.getCopied()))
                 .build();

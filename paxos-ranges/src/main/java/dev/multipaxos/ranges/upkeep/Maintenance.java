@@ -62,7 +62,7 @@ public final class Maintenance {
         keepers = present;
         if (isBootstrapped && !present.isEmpty()) {
             transferring.run(() -> transfer(present.keySet()));
- clockReport.run(caller::reportClock);
+            clockReport.run(caller::reportClock);
         }
     }
 
@@ -102,7 +102,6 @@ public final class Maintenance {
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
-            
             long last = lastTransfer;
             Optional<Transfer> next = answer.getTransfersList().stream()
                     .filter(transfer -> led.contains(transfer.getFrom()))

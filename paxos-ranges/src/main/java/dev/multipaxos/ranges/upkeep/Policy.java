@@ -13,14 +13,14 @@ import java.time.Duration;
 public record Policy(long splitBytes, long splitCallsPerSecond, Duration splitAfter, Duration mergeAfter) {
 
     /**
- * {@return the size that an oversized range keeps when it splits} It keeps more than half, because the other keys must
- * be copied, and because ascending keys leave the lower range at this size for good.
- */
-long keptBytes() {
- return splitBytes / 4 * 3;
-}
+     * {@return the size that an oversized range keeps when it splits} It keeps more than half, because the other keys
+     * must be copied, and because ascending keys leave the lower range at this size for good.
+     */
+    long keptBytes() {
+        return splitBytes / 4 * 3;
+    }
 
-/** {@return the combined size below which two adjacent ranges may merge without soon splitting again} */
+    /** {@return the combined size below which two adjacent ranges may merge without soon splitting again} */
     long mergeBytes() {
         return splitBytes / 4;
     }

@@ -1,8 +1,5 @@
 package dev.multipaxos.ranges.upkeep;
 
-import dev.multipaxos.ranges.proto.RangesProto.Measure;
-import java.util.ArrayDeque;
-import java.util.Queue;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
@@ -15,11 +12,14 @@ import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +44,14 @@ final class TransferDriver {
     private static final int ROUNDS_MAX = 8;
 
     /** Limits the first round to 32 MB/s. Later rounds must catch up with the writers, and are not limited. */
-private static final long NANOS_PER_BYTE = 31;
+    private static final long NANOS_PER_BYTE = 31;
 
-private static final int CHUNKS_IN_FLIGHT = 4;
+    private static final int CHUNKS_IN_FLIGHT = 4;
 
-/** The source's previous leader counts as still copying if it reads a chunk within this time. */
-private static final long OTHER_DRIVER_NANOS = 500_000_000;
+    /** The source's previous leader counts as still copying if it reads a chunk within this time. */
+    private static final long OTHER_DRIVER_NANOS = 500_000_000;
 
-private final Caller caller;
+    private final Caller caller;
     private final Hosting hosting;
     private final Transfer transfer;
 
@@ -62,8 +62,8 @@ private final Caller caller;
     // The state of the current round.
     private long bytes;
     private @Nullable Answer firstPiece;
- private long roundNanos;
- private final Queue<CompletableFuture<Answer>> inFlight = new ArrayDeque<>();
+    private long roundNanos;
+    private final Queue<CompletableFuture<Answer>> inFlight = new ArrayDeque<>();
 
     /** The backoff that is used while prepared transactions still lock some of the sealed keys. */
     private @Nullable RetryBackoff draining;
@@ -99,11 +99,17 @@ private final Caller caller;
     }
 
     /** Waits while another host is copying the keys. Two drivers would be safe, but would copy everything twice. */
-private CompletableFuture<Void> awaitOtherDriver(long exports) {
- return caller.describe(transfer.getFrom(), Groups.Reach.LEADER, Measure.NOTHING).thenCompose(answer -> answer.getSummary().getExports() == exports ? Futures.done() : caller.groups().sleep(OTHER_DRIVER_NANOS).thenCompose(slept -> awaitOtherDriver(answer.getSummary().getExports())));
-}
+    private CompletableFuture<Void> awaitOtherDriver(long exports) {
+        return caller.describe(transfer.getFrom(), Groups.Reach.LEADER, Measure.NOTHING)
+                .thenCompose(answer -> answer.getSummary().getExports() == exports
+                        ? Futures.done()
+                        : caller.groups()
+                                .sleep(OTHER_DRIVER_NANOS)
+                                .thenCompose(slept ->
+                                        awaitOtherDriver(answer.getSummary().getExports())));
+    }
 
-private CompletableFuture<Void> resume() {
+    private CompletableFuture<Void> resume() {
         long id = transfer.getId();
         return (transfer.getSwitched() ? Futures.done() : moveKeys())
                 .thenCompose(opened ->
@@ -139,8 +145,8 @@ private CompletableFuture<Void> resume() {
     /** Copies the versions that the receiver lacks. */
     private CompletableFuture<Void> round() {
         bytes = 0;
- roundNanos = caller.groups().nanoTime();
- inFlight.clear();
+        roundNanos = caller.groups().nanoTime();
+        inFlight.clear();
         firstPiece = null;
         return copy(Export.newBuilder().setTransfer(transfer.getId()).setSince(copied));
     }
@@ -166,20 +172,25 @@ private CompletableFuture<Void> resume() {
         Arrival.Builder arrival =
                 arrival().addAllVersions(piece.getVersionsList()).addAllPins(piece.getPinsList());
         if (!piece.hasRest()) {
- return CompletableFuture.allOf(inFlight.toArray(CompletableFuture<?>[]::new)).thenCompose(received -> endRound(first, piece, arrival));
-}
-if (piece.getVersionsCount() > 0) {
- inFlight.add(step(transfer.getTo(), Request.newBuilder().setReceive(arrival)));
-}
-export.setAfter(piece.getRest()).setUntil(first.getDrained() ? 0 : first.getTimestamp());
-long pauseNanos = rounds > 0 || piece.getDrained() ? 0 : roundNanos + bytes * NANOS_PER_BYTE - caller.groups().nanoTime();
-CompletableFuture<Void> paused = pauseNanos > 0 ? caller.groups().sleep(pauseNanos) : Futures.done();
-return paused.thenCompose(slept -> inFlight.size() < CHUNKS_IN_FLIGHT ? copy(export) : inFlight.remove().thenCompose(received -> unlessDone(received, () -> copy(export))));
-}
+            return CompletableFuture.allOf(inFlight.toArray(CompletableFuture<?>[]::new))
+                    .thenCompose(received -> endRound(first, piece, arrival));
+        }
+        if (piece.getVersionsCount() > 0) {
+            inFlight.add(step(transfer.getTo(), Request.newBuilder().setReceive(arrival)));
+        }
+        export.setAfter(piece.getRest()).setUntil(first.getDrained() ? 0 : first.getTimestamp());
+        long pauseNanos = rounds > 0 || piece.getDrained()
+                ? 0
+                : roundNanos + bytes * NANOS_PER_BYTE - caller.groups().nanoTime();
+        CompletableFuture<Void> paused = pauseNanos > 0 ? caller.groups().sleep(pauseNanos) : Futures.done();
+        return paused.thenCompose(slept -> inFlight.size() < CHUNKS_IN_FLIGHT
+                ? copy(export)
+                : inFlight.remove().thenCompose(received -> unlessDone(received, () -> copy(export))));
+    }
 
-/** Sends the last chunk of a round. The receiver must have acknowledged all earlier chunks. */
-private CompletableFuture<Void> endRound(Answer first, Answer piece, Arrival.Builder arrival) {
-if (first.getDrained()) {
+    /** Sends the last chunk of a round. The receiver must have acknowledged all earlier chunks. */
+    private CompletableFuture<Void> endRound(Answer first, Answer piece, Arrival.Builder arrival) {
+        if (first.getDrained()) {
             return step(
                             transfer.getTo(),
                             Request.newBuilder().setOpen(arrival.setCompleteFrom(piece.getCompleteFrom())))

@@ -46,11 +46,11 @@ public final class Messages {
             }
 
             @Override
- public boolean isCheap() {
- return true;
-}
+            public boolean isCheap() {
+                return true;
+            }
 
-@Override
+            @Override
             public T decode(Bytes bytes) {
                 T message;
                 try {

@@ -48,17 +48,20 @@ class MaintenanceTest {
     void a_new_client_starts_its_view_at_the_clock_of_a_range_that_is_ahead() {
         DirectoryMachine directory = new DirectoryMachine(Interval::getDefaultInstance, () -> true);
         // The report must not wait for a split or merge, so that task never ends here.
-ScriptedGroups groups = new ScriptedGroups(request -> request.hasTransfers() ? new CompletableFuture<>() : completedFuture(
-                switch (request.getKindCase()) {
-                    case DESCRIBE ->
-                        Answer.newBuilder()
-                                .setClock(AHEAD_MICROS)
-                                .setSummary(Summary.newBuilder().setKeys(Span.ALL.toKeys()));
-                    case READ ->
-                        Answer.newBuilder().setTimestamp(request.getRead().getAt());
-                    case HEAR -> directory.apply(new At(1, Instant.EPOCH), request).toBuilder();
-                    default -> directory.query(request).toBuilder();
-                }));
+        ScriptedGroups groups = new ScriptedGroups(request -> request.hasTransfers()
+                ? new CompletableFuture<>()
+                : completedFuture(
+                        switch (request.getKindCase()) {
+                            case DESCRIBE ->
+                                Answer.newBuilder()
+                                        .setClock(AHEAD_MICROS)
+                                        .setSummary(Summary.newBuilder().setKeys(Span.ALL.toKeys()));
+                            case READ ->
+                                Answer.newBuilder()
+                                        .setTimestamp(request.getRead().getAt());
+                            case HEAR -> directory.apply(new At(1, Instant.EPOCH), request).toBuilder();
+                            default -> directory.query(request).toBuilder();
+                        }));
 
         new Maintenance(new Caller(groups, null, LONG), new LeadsFirstRange(), new Policy(1 << 20, 1_000, LONG, LONG))
                 .tick();

@@ -185,10 +185,11 @@ final class HostRecovery {
                 "all hosts have joined or left",
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
-        for (int i=0;i<8;i++){ System.out.println("# "+groups().stream().map(g->g.name()+g.hosts()+g.wanted()).toList()+world.up().stream().map(h->h.id+" "+world.catalog().host(h.id)).toList()); world.pass(Duration.ofMillis(400)); }
-// A host may be retired while a group grows onto it. The group then stays smaller until another host joins.
- int hosts = world.catalog().hosts().size();
- for (GroupEntry group : groups()) { Checks.check( group.hosts().size() == Math.min(group.wanted(), hosts),
+        // A host may be retired while a group grows onto it. The group then stays smaller until another host joins.
+        int hosts = world.catalog().hosts().size();
+        for (GroupEntry group : groups()) {
+            Checks.check(
+                    group.hosts().size() == Math.min(group.wanted(), hosts),
                     () -> "replicas: a group has settled at another size than it wants: " + group);
         }
     }

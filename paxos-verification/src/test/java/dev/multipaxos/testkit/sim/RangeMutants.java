@@ -154,7 +154,8 @@ final class RangeMutants {
                                 "upkeep/Maintenance",
                                 "CLOCK_IS_NOT_REPORTED",
                                 "a new client starts a view at a timestamp that a range has forgotten",
-                                "clockReport.run(caller::reportClock);", "")
+                                "clockReport.run(caller::reportClock);",
+                                "")
                         .foundBy(
                                 "ranges.upkeep.MaintenanceTest.a_new_client_starts_its_view_at_the_clock_of_a_range_that_is_ahead"),
                 of(
