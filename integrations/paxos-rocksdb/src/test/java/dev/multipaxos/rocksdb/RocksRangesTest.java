@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -101,7 +102,7 @@ class RocksRangesTest {
         Map<Long, String> found = new TreeMap<>();
         client.view(view -> view.scan(table).toList()).forEach(row -> found.put(row.key(), row.value()));
         assertThat(found.keySet()).isEqualTo(expected.keySet());
-        assertThat(expected.keySet()).allMatch(key -> expected.get(key).equals(found.get(key)));
+        assertThat(expected.keySet()).allMatch(key -> Objects.equals(expected.get(key), found.get(key)));
     }
 
     @Test
@@ -111,19 +112,19 @@ class RocksRangesTest {
         write(25);
         for (int id : ids) {
             awaitCaughtUp();
-            servers.remove(id).close();
+            Objects.requireNonNull(servers.remove(id)).close();
             write(15);
             start(id, "store-" + id);
         }
         await().atMost(LONG).until(() -> client.status().size() > 1);
         awaitCaughtUp();
 
-        ids.forEach(id -> servers.remove(id).close());
+        ids.forEach(id -> Objects.requireNonNull(servers.remove(id)).close());
         assertThatThrownBy(() -> start(1, "store-2")).hasMessageContaining("belongs to another data directory");
         ids.forEach(id -> start(id, "store-" + id));
         for (int id : ids) { // In the end, every row has been fetched from another server's store.
             awaitCaughtUp();
-            servers.remove(id).close();
+            Objects.requireNonNull(servers.remove(id)).close();
             start(id, "empty-" + id);
             write(1);
         }
