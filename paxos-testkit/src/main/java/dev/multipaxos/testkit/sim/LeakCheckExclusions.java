@@ -122,6 +122,11 @@ final class LeakCheckExclusions {
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame
             transport.netty.client.GroupClient queued
+
+            # Flow control: limits, predicted sizes and event counts. Reserved bytes and calls must return to zero.
+            transport.netty.client.ResponseBudget limit largeResponses lostConnections
+            transport.netty.client.ResponseWindow limit peak generation recentBytes suspectedBytes
+            transport.netty.client.ResponseWindow seenLostConnections seenLargeResponses
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token
             runtime.snapshot.SnapshotJob writes
