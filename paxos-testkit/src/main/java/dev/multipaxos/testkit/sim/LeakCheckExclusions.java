@@ -116,17 +116,16 @@ final class LeakCheckExclusions {
             transport.netty.NettyTransport peers
             transport.netty.client.ServerLink cluster node
             transport.netty.client.Servers known leadersInTurn seeds failures turn
+            # flow control: limits, predicted sizes and event counts. Reserved bytes and calls must return to zero.
+            transport.netty.client.ResponseBudget limit largeResponses lostConnections
+            transport.netty.client.ResponseWindow limit peak generation recentBytes suspectedBytes
+            transport.netty.client.ResponseWindow seenLostConnections seenLargeResponses
             # cumulative counters
             runtime.calls.Callbacks taken
             runtime.calls.LocalAdmission leaderChanges
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame
             transport.netty.client.GroupClient queued
-
-            # Flow control: limits, predicted sizes and event counts. Reserved bytes and calls must return to zero.
-            transport.netty.client.ResponseBudget limit largeResponses lostConnections
-            transport.netty.client.ResponseWindow limit peak generation recentBytes suspectedBytes
-            transport.netty.client.ResponseWindow seenLostConnections seenLargeResponses
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token
             runtime.snapshot.SnapshotJob writes
