@@ -42,6 +42,40 @@ class RealDiskTest {
         return FileStorage.at(directory).withSegmentBytes(256 * 1024);
     }
 
+    private List<Long> segmentSizes() throws IOException {
+        try (var files = Files.list(temp)) {
+            return files.filter(file -> file.toString().endsWith(".log"))
+                    .map(file -> file.toFile().length())
+                    .toList();
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void startup_creates_a_small_segment_and_the_journal_continues_in_full_size_segments() throws Exception {
+        int segmentBytes = (10 << 20) + 4096; // The last chunk of zeros is shorter than the others.
+        List<Stored> written = new ArrayList<>();
+        try (FileStorage storage = FileStorage.at(temp).withSegmentBytes(segmentBytes)) {
+            assertThat(Fixture.start(storage)).isEmpty();
+            assertThat(segmentSizes()).containsExactly(8L << 20);
+            for (int slot = 1; slot <= 100; slot++) {
+                Stored record = Stored.of(1, slot, 100_000);
+                record.appendTo(storage);
+                written.add(record);
+                storage.sync();
+            }
+            assertThat(segmentSizes()).containsExactlyInAnyOrder(8L << 20, (long) segmentBytes);
+        }
+        // The last batch has no mark after it, so recovery copies it to a new segment.
+        try (FileStorage storage = FileStorage.at(temp).withSegmentBytes(segmentBytes)) {
+            assertThat(Fixture.start(storage)).isEqualTo(written);
+            assertThat(segmentSizes())
+                    .hasSize(3)
+                    .filteredOn(size -> size == 8L << 20)
+                    .hasSize(2);
+        }
+    }
+
     @Test
     void no_file_is_created_before_open() {
         Path directory = temp.resolve("a").resolve("b");

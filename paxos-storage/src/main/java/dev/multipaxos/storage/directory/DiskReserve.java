@@ -139,7 +139,7 @@ public final class DiskReserve implements SpareSpace {
         }
         boolean done = false;
         try (DiskFile file = disk.create(temporary)) {
-            if (Writes.zeros(file, bytes, cancelled)) {
+            if (Writes.preallocate(disk, temporary, file, bytes, cancelled)) {
                 file.force(true);
                 done = true;
             }

@@ -292,7 +292,7 @@ public final class SegmentPreallocator {
         DiskFile file = disk.create(name);
         boolean done = false;
         try {
-            if (Writes.zeros(file, size, () -> closing)) {
+            if (Writes.preallocate(disk, name, file, size, () -> closing)) {
                 file.force(true);
                 disk.syncDirectory();
                 done = true;

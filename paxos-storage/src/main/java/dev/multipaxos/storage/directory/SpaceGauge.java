@@ -22,7 +22,7 @@ public final class SpaceGauge {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGauge.class);
 
     /** On a large volume, a warning is raised if the free space holds fewer than this many segments. */
-    private static final int WARN_SEGMENTS = 16;
+    static final int WARN_SEGMENTS = 16;
 
     /** On a large volume, the node accepts no new log values if the free space holds fewer than this many segments. */
     private static final int STOP_SEGMENTS = 4;

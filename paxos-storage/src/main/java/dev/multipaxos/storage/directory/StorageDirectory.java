@@ -42,6 +42,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>Opening</b> validates the directory before any file is modified.
  */
 public final class StorageDirectory {
+    private static final int STARTUP_SEGMENT_BYTES = 8 << 20;
+
     /** The error text for a segment for which {@link #isOmitted} is true. */
     public static final String OMITTED = "it holds records but " + Manifest.FILE + " does not list it, so "
             + Manifest.FILE + " is an old copy or this file is from another directory";
@@ -99,6 +101,17 @@ public final class StorageDirectory {
     /** {@return the normal size of a new segment} A segment is larger if its content needs more space. */
     int segmentBytes() {
         return segmentBytes;
+    }
+
+    /**
+     * {@return the size of a segment that is created during startup} Startup waits until this segment is filled with
+     * zeros, so the segment is small. If free space is scarce, the segment has the normal size instead, so that other
+     * programs cannot take the space.
+     */
+    int startupSegmentBytes() throws IOException {
+        return segmentBytes > STARTUP_SEGMENT_BYTES && disk.usableBytes() / SpaceGauge.WARN_SEGMENTS >= segmentBytes
+                ? STARTUP_SEGMENT_BYTES
+                : segmentBytes;
     }
 
     /** Opens the locked directory, and returns true if this call formatted it. */
@@ -226,7 +239,7 @@ public final class StorageDirectory {
                 fresh.cluster(),
                 fresh.storageId(),
                 segment,
-                segmentBytes,
+                startupSegmentBytes(),
                 0,
                 0,
                 0,
@@ -235,7 +248,7 @@ public final class StorageDirectory {
                 false,
                 SegmentKeys.of(keyring.beginSegment()));
         try (DiskFile file = disk.create(Segment.name(segment))) {
-            Writes.zeros(file, 0, segmentBytes);
+            Writes.zeros(file, 0, header.bytes());
             Writes.all(file, header.encode(), 0);
             file.force(true);
         }

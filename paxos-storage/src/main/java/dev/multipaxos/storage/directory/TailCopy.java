@@ -79,7 +79,7 @@ public final class TailCopy {
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
             int bytes = reserved != null
                     ? Math.toIntExact(reserved.size())
-                    : Math.max(needed, full ? diskReserve.minimalSegmentBytes() : directory.segmentBytes());
+                    : Math.max(needed, full ? diskReserve.minimalSegmentBytes() : directory.startupSegmentBytes());
             SegmentHeader header = new SegmentHeader(
                     old.header.node(),
                     old.header.cluster(),

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * docs/decisions/0048}). With direct I/O, the file system accepts only whole pages. If a write covers only part of its
  * first or last page, the rest of that page is therefore rewritten unchanged, as the page cache would also do.
  *
- * <p>The file must already have its full size.
+ * <p>The file must consist of whole pages, and may be extended only by whole pages.
  */
 final class DirectWrites implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);

@@ -72,6 +72,17 @@ public interface Disk {
     }
 
     /**
+     * Opens a second handle for appending whole pages to a file without the page cache. Pages in the cache would have
+     * to be evicted again by the journal's own direct writes.
+     *
+     * @param name the file, which must consist of one or more whole pages that are already synced
+     * @return the handle, or null if the file must be written through the page cache
+     */
+    default @Nullable DiskFile forPreallocation(String name) {
+        return null;
+    }
+
+    /**
      * Atomically renames a file, replacing any file that has the new name.
      *
      * @param from the old name

@@ -47,6 +47,7 @@ public final class FileSystemDisk implements Disk {
     private @Nullable Boolean suitsDirectWrites; // guarded by this
 
     private @Nullable DirectWrites journal; // The file last opened for direct writes; guarded by this.
+    private @Nullable DirectWrites preallocated; // The last file that was opened for preallocation.
 
     /**
      * Creates a disk for a directory without accessing the file system.
@@ -104,10 +105,7 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public synchronized DiskFile forJournal(String name, DiskFile open) throws IOException {
-        if (suitsDirectWrites == null) {
-            suitsDirectWrites = DirectWrites.suits(directory);
-        }
-        DirectWrites direct = suitsDirectWrites ? DirectWrites.open(directory.resolve(name), journal) : null;
+        DirectWrites direct = openDirect(name, journal);
         if (direct == null) {
             return open;
         }
@@ -119,6 +117,19 @@ public final class FileSystemDisk implements Disk {
             throw e;
         }
         return direct;
+    }
+
+    @Override
+    public synchronized @Nullable DiskFile forPreallocation(String name) {
+        preallocated = openDirect(name, preallocated);
+        return preallocated;
+    }
+
+    private @Nullable DirectWrites openDirect(String name, @Nullable DirectWrites before) {
+        if (suitsDirectWrites == null) {
+            suitsDirectWrites = DirectWrites.suits(directory);
+        }
+        return suitsDirectWrites ? DirectWrites.open(directory.resolve(name), before) : null;
     }
 
     @Override

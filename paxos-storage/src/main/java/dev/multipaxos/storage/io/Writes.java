@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.io;
 
+import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,12 +43,37 @@ public final class Writes {
      * @return false if the operation was cancelled between two writes
      */
     public static boolean zeros(DiskFile file, long size, BooleanSupplier cancelled) throws IOException {
+        return zeros(file, zeros(size), 0, size, cancelled);
+    }
+
+    /**
+     * Like {@link #zeros(DiskFile, long, BooleanSupplier)}, but with direct I/O after the first chunk if the disk
+     * supports it.
+     *
+     * @param size a multiple of the page size
+     */
+    public static boolean preallocate(Disk disk, String name, DiskFile file, long size, BooleanSupplier cancelled)
+            throws IOException {
+        if (size <= ZEROS_BYTES) {
+            return zeros(file, size, cancelled);
+        }
         ByteBuffer zeros = zeros(size);
-        for (long at = 0; at < size; at += zeros.capacity()) {
+        if (!zeros(file, zeros, 0, ZEROS_BYTES, cancelled)) {
+            return false;
+        }
+        file.force(false);
+        try (DiskFile direct = disk.forPreallocation(name)) {
+            return zeros(direct == null ? file : direct, zeros, ZEROS_BYTES, size, cancelled);
+        }
+    }
+
+    private static boolean zeros(DiskFile file, ByteBuffer zeros, long from, long size, BooleanSupplier cancelled)
+            throws IOException {
+        for (long at = from; at < size; at += zeros.capacity()) {
             if (cancelled.getAsBoolean()) {
                 return false;
             }
-            if (at > 0) {
+            if (at > from) {
                 file.force(false);
             }
             all(file, zeros.clear().limit((int) Math.min(zeros.capacity(), size - at)), at);
