@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.loop;
 
 import jdk.jfr.Category;
 import jdk.jfr.Event;
+import jdk.jfr.FlightRecorder;
 import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The JFR events listed in {@code docs/guide/metrics.md}. Each timed event type has a static instance, which serves
  * only to check whether the type is enabled. As a result, no event is allocated while the type is disabled.
+ *
+ * <p>No event class is used until the process has started Flight Recorder. The first use of such a class initializes
+ * the recorder's metadata, which would delay the node's first write.
  */
 @SuppressWarnings("UnusedVariable") // the recorder reads the fields
 final class FlightEvents implements JfrEvents {
@@ -117,21 +121,24 @@ final class FlightEvents implements JfrEvents {
 
     @Override
     public @Nullable Lasting force() {
-        return Force.ANY.isEnabled() ? begun(new Force()) : null;
+        return FlightRecorder.isInitialized() && Force.ANY.isEnabled() ? begun(new Force()) : null;
     }
 
     @Override
     public @Nullable Lasting apply() {
-        return Apply.ANY.isEnabled() ? begun(new Apply()) : null;
+        return FlightRecorder.isInitialized() && Apply.ANY.isEnabled() ? begun(new Apply()) : null;
     }
 
     @Override
     public @Nullable Lasting snapshot() {
-        return Taken.ANY.isEnabled() ? begun(new Taken()) : null;
+        return FlightRecorder.isInitialized() && Taken.ANY.isEnabled() ? begun(new Taken()) : null;
     }
 
     @Override
     public void leaderChanged(int leader, long round) {
+        if (!FlightRecorder.isInitialized()) {
+            return;
+        }
         LeaderChange event = new LeaderChange();
         event.node = node;
         event.leader = leader;
@@ -141,6 +148,9 @@ final class FlightEvents implements JfrEvents {
 
     @Override
     public void stalled(long nanos) {
+        if (!FlightRecorder.isInitialized()) {
+            return;
+        }
         Stall event = new Stall();
         event.node = node;
         event.stoodStill = nanos;
