@@ -111,6 +111,15 @@ public interface Transport extends AutoCloseable {
         void onPeerDisconnected(int node);
 
         /**
+         * Reports that the process of a node appears to have ended: its connection was closed, and its address rejected
+         * the next attempt to connect. If that node was the leader, the other members elect a new leader without
+         * waiting for the election timeout. A transport need not make this call, and a wrong report is safe.
+         *
+         * @param node the id of the node, for which {@link #onPeerDisconnected} has already been called
+         */
+        default void onPeerExited(int node) {}
+
+        /**
          * Reports that the transport has run out of heap or direct memory. A node or host then stops. The default
          * implementation does nothing.
          *

@@ -60,6 +60,25 @@ class ClosedLeadersTest {
     }
 
     @Test
+    void a_leader_whose_sockets_close_is_replaced_without_an_election_timeout() {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3).overTcp())) {
+            cluster.timing = cluster.timing.withElectionTimeout(Duration.ofMinutes(10));
+            for (int id = 2; id <= 3; id++) {
+                cluster.node(id).close();
+                cluster.start(id).propose(1L).join();
+            }
+            for (int id = 2; id <= 3; id++) {
+                PaxosNode<Long, Long> follower = cluster.node(id);
+                Cluster.await(() -> follower.status().peers().connected().size() == 2);
+            }
+
+            cluster.transports.get(SteadyLeader.LEADER).close();
+
+            assertThat(cluster.node(3).propose(1L).join()).isEqualTo(3);
+        }
+    }
+
+    @Test
     void a_transfer_to_a_node_that_cannot_lead_is_rejected_and_the_error_explains_why() {
         try (Cluster cluster = cluster()) {
             int leader = cluster.awaitLeader();

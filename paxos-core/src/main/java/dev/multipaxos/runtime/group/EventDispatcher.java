@@ -30,6 +30,7 @@ import dev.multipaxos.runtime.journal.JournalEvents;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.FastFailover;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -80,6 +81,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             Snapshots snapshots,
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
+            FastFailover failover,
             NodeListener listener) {}
 
     private static final Logger LOG = NodeLog.of(EventDispatcher.class);
@@ -258,6 +260,11 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.addresses().lost(peer.node());
             parts.listener().peerDisconnected(peer.node());
         }
+    }
+
+    @Override
+    public void onPeerExited(int node) {
+        parts.failover().onPeerExited(node);
     }
 
     // ---- the journal

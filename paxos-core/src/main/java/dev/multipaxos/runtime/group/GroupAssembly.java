@@ -41,6 +41,7 @@ import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.FastFailover;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
@@ -397,6 +398,7 @@ public final class GroupAssembly {
                         snapshots,
                         transfers,
                         divergenceDetector,
+                        new FastFailover(driver, addresses, gate::connected, admissionControl.disks()),
                         listener),
                 leadership,
                 admissionControl,

@@ -227,5 +227,10 @@ final class HostTransport implements Transport {
             catalog.onPeerDisconnected(host);
             mailbox.add(loop -> loop.peers().onConnected(host, false));
         }
+
+        @Override
+        public void onPeerExited(int host) {
+            catalog.onPeerExited(host);
+        }
     }
 }

@@ -30,4 +30,7 @@ public interface PeerEvents {
 
     /** A member connected or disconnected. */
     void onReachable(PeerGate.Reachable peer);
+
+    /** A member's process appears to have ended. */
+    void onPeerExited(int node);
 }

@@ -79,6 +79,14 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
+    /** A peer's process appears to have ended. */
+    record Exited(int node) implements LoopEvent<PeerEvents> {
+        @Override
+        public void deliverTo(PeerEvents loop) {
+            loop.onPeerExited(node);
+        }
+    }
+
     private static final int FRAME_OVERHEAD_BYTES = 64;
 
     private final Handshake handshake;
@@ -168,6 +176,11 @@ public final class PeerGate implements Transport.Receiver {
     public void onPeerDisconnected(int node) {
         reachable(node, false);
         mailbox.add(new Reachable(node, false));
+    }
+
+    @Override
+    public void onPeerExited(int node) {
+        mailbox.add(new Exited(node));
     }
 
     /** {@return the reachable peers, in ascending order} Any thread may call this. */

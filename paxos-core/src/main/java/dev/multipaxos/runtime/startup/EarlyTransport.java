@@ -207,5 +207,10 @@ public final class EarlyTransport implements Transport {
         public void onPeerDisconnected(int node) {
             receiver().onPeerDisconnected(node);
         }
+
+        @Override
+        public void onPeerExited(int node) {
+            receiver().onPeerExited(node);
+        }
     }
 }

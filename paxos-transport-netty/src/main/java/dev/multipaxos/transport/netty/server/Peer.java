@@ -141,4 +141,9 @@ public final class Peer implements PeerLink.Use {
         connected = false;
         shared.receiver().onPeerDisconnected(node);
     }
+
+    @Override
+    public void exited() {
+        shared.receiver().onPeerExited(node);
+    }
 }

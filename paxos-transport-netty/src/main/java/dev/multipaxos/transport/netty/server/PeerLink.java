@@ -19,6 +19,7 @@ import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
@@ -70,6 +71,9 @@ public final class PeerLink {
 
         /** Called when frames can no longer be sent. */
         void disconnected();
+
+        /** Called after {@link #disconnected} if the node's address rejects the next attempt to connect. */
+        default void exited() {}
     }
 
     private final Shared shared;
@@ -85,6 +89,7 @@ public final class PeerLink {
     private int failures;
     private boolean refused;
     private boolean withoutTls; // applies to the next attempt
+    private boolean wasJustLost; // whether the current attempt is the first after an established connection ended
     private boolean started;
     private boolean closed;
     private long admittedNanos;
@@ -120,6 +125,7 @@ public final class PeerLink {
                 return;
             }
             address = newAddress;
+            wasJustLost = false;
             reasonsLogged.clear();
             failures = 0;
             Channel old = channel;
@@ -216,9 +222,21 @@ public final class PeerLink {
                 .addListener(done -> {
                     if (!done.isSuccess()) {
                         channel = null;
+                        attemptFailed(!(done.cause() instanceof ConnectTimeoutException));
                         unreachable(to, String.valueOf(done.cause().getMessage()));
                     }
                 });
+    }
+
+    /**
+     * Reports that the node has exited if it rejects the first attempt after a lost connection. The loss alone is too
+     * little evidence, because firewalls and proxies also close connections.
+     */
+    private void attemptFailed(boolean wasRejected) {
+        if (wasJustLost && wasRejected && !closed && use.isWanted()) {
+            use.exited();
+        }
+        wasJustLost = false;
     }
 
     private void unreachable(HostPort to, String reason) {
@@ -380,7 +398,11 @@ public final class PeerLink {
                 failures = 0; // The connection was stable, so reset the backoff.
             }
             scheduleReconnect(backOffNanos());
-            if (wasAdmitted) {
+            if (!wasAdmitted) {
+                // A proxy in front of a dead process accepts the connection and then closes it without a response.
+                attemptFailed(!refused);
+            } else {
+                wasJustLost = to.equals(address);
                 if (!closed && use.isWanted()) {
                     LOG.info("lost the connection to node {} at {}; reconnecting", node, to);
                 }

@@ -49,6 +49,7 @@ class PeerReconnectTest implements Transport.Receiver {
     private final ManualLoop loop = network.loop;
     private final List<Peer> peers = new ArrayList<>();
     private int connected;
+    private int exits;
     private int closedClients;
 
     @AfterEach
@@ -97,6 +98,56 @@ class PeerReconnectTest implements Transport.Receiver {
         loop.runFor(ofSeconds(3));
         network.resetAll();
         runUntilAttempts(1, ofMillis(21));
+    }
+
+    /** Connects to the peer, changes how the peer treats later connections, and resets the first connection. */
+    private void loseConnectionAfter(Runnable change) {
+        listen(PeerReconnectTest::admit);
+        start(OPTIONS);
+        loop.runUntil(() -> connected == 1, ofSeconds(1));
+        change.run();
+        network.resetAll();
+    }
+
+    @Test
+    void a_peer_whose_port_has_closed_is_reported_as_exited_once() {
+        loseConnectionAfter(network.listeners::clear);
+
+        loop.runUntil(() -> exits == 1, ofMillis(22));
+        loop.runFor(ofMinutes(1));
+        assertThat(exits).isOne();
+    }
+
+    @Test
+    void a_peer_is_reported_as_exited_if_its_proxy_closes_the_next_connection() {
+        loseConnectionAfter(() -> listen(MemorySocket::reset));
+
+        loop.runFor(ofMinutes(1));
+        assertThat(exits).isOne();
+    }
+
+    @Test
+    void a_peer_that_accepts_the_next_connection_is_not_reported_as_exited() {
+        loseConnectionAfter(() -> {});
+
+        loop.runFor(ofMinutes(1));
+        assertThat(exits).isZero();
+    }
+
+    @Test
+    void a_peer_that_refuses_the_next_handshake_is_not_reported_as_exited() {
+        loseConnectionAfter(() -> listen(socket -> socket.deliver(Frame.REFUSED, Bytes.utf8("no"), Bytes.EMPTY)));
+
+        loop.runFor(ofMinutes(1));
+        assertThat(exits).isZero();
+    }
+
+    @Test
+    void a_peer_that_was_never_connected_is_not_reported_as_exited() {
+        start(OPTIONS);
+
+        loop.runFor(ofMinutes(1));
+        assertThat(exits).isZero();
     }
 
     @Test
@@ -276,6 +327,11 @@ class PeerReconnectTest implements Transport.Receiver {
     @Override
     public void onPeerDisconnected(int node) {
         connected--;
+    }
+
+    @Override
+    public void onPeerExited(int node) {
+        exits++;
     }
 
     @Override

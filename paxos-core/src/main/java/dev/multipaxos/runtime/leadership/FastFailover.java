@@ -1,0 +1,59 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.wire.Contact;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/**
+ * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
+ * ended. Every follower stops refusing pre-votes, but only one follower campaigns, so that candidates do not compete.
+ * If that follower does not win, the election timeout applies as usual.
+ *
+ * <p>A wrong report cannot depose a working leader, because the members that still hear from the leader refuse the
+ * pre-vote. A member that has granted a lease refuses until the lease expires. Owned by the event loop.
+ */
+public final class FastFailover {
+    private static final Logger LOG = NodeLog.of(FastFailover.class);
+
+    private final Driver driver;
+    private final AddressBook addresses;
+    private final Supplier<Set<Integer>> connected;
+    private final PeerDiskStatus disks;
+
+    public FastFailover(Driver driver, AddressBook addresses, Supplier<Set<Integer>> connected, PeerDiskStatus disks) {
+        this.driver = driver;
+        this.addresses = addresses;
+        this.connected = connected;
+        this.disks = disks;
+    }
+
+    /** Handles the report that a peer's process has ended. */
+    public void onPeerExited(int node) {
+        Replica replica = driver.replica();
+        if (replica.leader() != node) {
+            return;
+        }
+        LOG.info("node {}: the leader, node {}, no longer accepts connections", replica.self(), node);
+        // A promise to another member shows that an election or a leadership transfer has already begun.
+        boolean hasCandidate = replica.promised().node() != node;
+        driver.handle(new Input.LeaderLost(!hasCandidate && firstCandidate(replica) == replica.self()));
+    }
+
+    /** Returns the member with the highest priority that is reachable and able to lead. The lowest id breaks a tie. */
+    private int firstCandidate(Replica replica) {
+        Set<Integer> reachable = connected.get();
+        return replica.register().members().nodes().stream()
+                .filter(node -> node == replica.self() || reachable.contains(node))
+                .filter(node -> addresses.kind(node) != Contact.Kind.WITNESS)
+                .filter(node -> !disks.nodes().contains(node))
+                .max(Comparator.comparingInt(addresses::priority).thenComparing(Comparator.reverseOrder()))
+                .orElse(0);
+    }
+}
