@@ -5,14 +5,15 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Value;
 
 /**
- * Checks that the time before a new leader's election does not count toward the expiry of sessions. After an outage,
- * log time jumps forward. The leader must renew the sessions before that jump. Each instance watches one node, from a
- * start to the next stop or crash.
+ * Checks that the time before a new leader's election does not count toward the expiry of sessions. Sessions expire by
+ * log time, which is derived from the leaders' timestamps on batches. After an outage, log time jumps forward. The
+ * leader must renew the sessions before that jump, so that the jump does not expire them. Each instance watches one
+ * node, from a start to the next stop or crash.
  */
 final class OutageCheck {
     /**
-     * The largest jump of log time that is allowed without a renewal of the sessions. A failover that takes five
-     * seconds needs no renewal, and the wall clock may then jump by another five seconds.
+     * The largest jump of log time that is allowed without a renewal of the sessions. It allows five seconds for a
+     * failover, plus five seconds for a jump of the wall clock.
      */
     private static final long JUMP_MILLIS_MAX = 10_500;
 

@@ -31,8 +31,9 @@ public final class Place {
     }
 
     /**
-     * {@return the number that a host passes to {@link dev.multipaxos.GroupType.Factory}} On a standalone node it is
-     * the node id, and for a machine that verifies a snapshot it is 0.
+     * {@return the number that identifies the state machine's store, which a host passes to {@link
+     * dev.multipaxos.GroupType.Factory}} On a standalone node it is the node id, and for a machine that verifies a
+     * snapshot it is 0.
      */
     public int store() {
         return store;
@@ -43,10 +44,7 @@ public final class Place {
         return node;
     }
 
-    /**
-     * {@return the number of the incarnation that is starting: 1 at the node's first start, and one more at each
-     * restart}
-     */
+    /** {@return the number of this start of the node: 1 at the first start, and one more at each restart} */
     public int life() {
         return life;
     }

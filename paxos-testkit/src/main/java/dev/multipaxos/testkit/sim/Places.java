@@ -50,9 +50,8 @@ final class Places {
     }
 
     /**
-     * {@return a new copy of a directory} Files are copied in reverse name order, so a database's log (the data file's
-     * name plus a suffix) is copied before its data file. If a database thread moves data from the log to the data file
-     * between those two copies, the data ends up in both copied files.
+     * {@return a new copy of a directory} If a file changes during the copy, the copy is repeated, so the result is a
+     * state that a crash could have left.
      */
     Path copy(Path from) {
         Path copy = empty();

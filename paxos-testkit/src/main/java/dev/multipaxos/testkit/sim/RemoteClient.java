@@ -46,7 +46,8 @@ abstract class RemoteClient {
      *
      * @param pauseMicrosMax the longest time between two actions
      * @param timeoutMicros the time without a response after which the client tries another server
-     * @param window the window of the session table
+     * @param window the maximum distance, in sequence numbers, between a session's oldest pending command and its
+     *     newest command
      */
     record Pace(int pauseMicrosMax, long timeoutMicros, int window) {}
 
@@ -62,7 +63,8 @@ abstract class RemoteClient {
     private long frame; // the id of the last frame sent
     private long lastResponseAt;
 
-    private boolean commandServed; // whether a command has succeeded since the cluster was healed
+    // Whether a command has succeeded since the cluster was healed, that is, since fault injection ended.
+    private boolean commandServed;
     private boolean queryServed;
 
     private long session; // 0 if there is no session
@@ -126,8 +128,8 @@ abstract class RemoteClient {
         } else if (simulation.now() - lastResponseAt > pace.timeoutMicros()) {
             connect(anyServer());
         } else if (session == 0) {
-            // Once the cluster is healed, wait between requests to open a session. If there are too many sessions, each
-            // new session evicts another session.
+            // Once the cluster is healed, wait between requests to open a session. If the session table is full, each
+            // new session evicts another one, so rapid requests could keep clients from making progress.
             if (!calm || simulation.now() - openedAt > pace.timeoutMicros()) {
                 openSession();
             }

@@ -58,7 +58,7 @@ final class Repairs {
         return List.copyOf(sound);
     }
 
-    /** {@return the nodes that have stopped permanently or were replaced by an {@link Impostor}} */
+    /** {@return the nodes that have stopped permanently, or whose id an {@link Impostor} has taken over} */
     List<SimulatedNode> lost() {
         return List.copyOf(lost);
     }

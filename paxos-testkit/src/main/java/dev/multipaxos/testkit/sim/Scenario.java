@@ -9,7 +9,10 @@ interface Scenario {
     /** {@return the enabled faults} */
     Set<Fault> faults();
 
-    /** {@return the faults that were chosen but are suppressed; they still consume the same random numbers} */
+    /**
+     * {@return the faults that were chosen but are suppressed} They still consume random numbers, so that the run's
+     * other random choices stay the same.
+     */
     Set<Fault> without();
 
     /** {@return the mean time between two injections of faults that occur at a point in time, such as a crash} */

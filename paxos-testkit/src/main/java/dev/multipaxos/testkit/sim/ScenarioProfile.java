@@ -24,7 +24,7 @@ enum ScenarioProfile {
     DAMAGE(
             List.of(Fault.ROT, Fault.LOST_WRITE, Fault.MISDIRECTED_WRITE),
             List.of(Fault.POWER_LOSS, Fault.PARTITION, Fault.LEADER_CUT_OFF)),
-    /** An impostor uses a node's id. */
+    /** An impostor uses a node's id without having that node's current data directory. */
     STRANGERS(List.of(Fault.WIPED_DISK, Fault.OLD_DISK, Fault.TWIN), List.of(Fault.KILL, Fault.PARTITION));
 
     private static final int DRAWS = 8;
@@ -100,8 +100,8 @@ enum ScenarioProfile {
     }
 
     /**
-     * {@return the factor by which the clock for snapshot transfers runs faster than a node's clock} The faster clock
-     * is needed because elections take only milliseconds in the simulation.
+     * {@return the factor by which the clock for snapshot transfers runs faster than a node's clock} A simulated run is
+     * so short that the transfer timeouts, which last seconds, would otherwise practically never expire.
      */
     int transferSpeedUp() {
         return this == TRANSFERS ? 500 : 50;

@@ -77,7 +77,8 @@ final class SessionModel {
         long usedAtMillis;
         long usedAsNumber; // the value of a global counter of session uses when this session was last used
         long floor = 1;
-        boolean alwaysOrdered; // whether the session was opened after ordering began
+        // Whether the session was opened after the cluster began to execute each session's commands in order.
+        boolean alwaysOrdered;
         long lastExecuted;
         // by sequence number; commands below `floor` were acknowledged and are dropped
         final TreeMap<Long, Due> executed = new TreeMap<>();
@@ -141,7 +142,8 @@ final class SessionModel {
     private final Set<Long> graced = new HashSet<>(); // sessions that a leader has renewed after an outage
     private long logTimeMillis;
     private long uses;
-    private boolean ordered; // whether the log has reached the level at which commands are executed in order
+    // Whether the log has reached the feature level at which each session's commands are executed in order.
+    private boolean ordered;
 
     SessionModel(SessionRules rules) {
         this.rules = rules;

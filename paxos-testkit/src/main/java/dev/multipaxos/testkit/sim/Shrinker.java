@@ -89,7 +89,10 @@ final class Shrinker {
         return true;
     }
 
-    /** A run with fewer groups is simpler even if it fails later. */
+    /**
+     * Returns whether a run fails later than the best run so far. A run with fewer groups never counts as later,
+     * because it is simpler.
+     */
     private boolean isLater(Violation found) {
         return found.event() > best.event()
                 && found.scene().groups() >= best.scene().groups();
@@ -113,7 +116,7 @@ final class Shrinker {
 
     /**
      * Drops the events after the failure, because they cannot have caused the failure. If the failure appears only
-     * after the faults have been healed, this method tries to heal them sooner.
+     * after fault injection has ended, this method tries to end the faults sooner.
      */
     private void fewerEvents() {
         if (best.event() <= best.reproduction().events()) {

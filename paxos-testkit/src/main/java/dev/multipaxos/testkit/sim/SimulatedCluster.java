@@ -23,7 +23,8 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     private long traceHash;
     private long elections;
     private long crashes;
-    private @Nullable AssertionError found; // a violation from a context that swallows exceptions
+    // A violation that was found in code whose caller would swallow an exception.
+    private @Nullable AssertionError found;
 
     /** {@return the processes, ordered by their ids, which start at 1} */
     abstract List<P> nodes();
@@ -152,7 +153,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
         return mixed ^ mixed >>> 29;
     }
 
-    /** {@return how far the run has advanced, in the unit of the argument of {@link Simulation#run}} */
+    /** {@return how far the run has advanced: in events for standalone nodes, and in milliseconds for hosts} */
     long progress() {
         return events;
     }

@@ -31,7 +31,8 @@ final class SimulatedDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    private static final int FORCES_UNTIL_MARKED = 2; // the fsync of the lost batch and the fsync of the next batch
+    // The storage must detect a lost journal write after two fsyncs: that of the lost write and that of the next write.
+    private static final int FORCES_UNTIL_MARKED = 2;
 
     private final String path;
     private TreeMap<String, FileContent> names = new TreeMap<>();
@@ -79,8 +80,8 @@ final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Schedules a power loss soon after the next rename. This checks that the contents of the renamed file are durable
-     * too.
+     * Schedules a power loss soon after the next rename. This reveals a file that was renamed before its contents were
+     * durable.
      */
     void losePowerAfterRename(int operations) {
         powerLostAfterRename = operations;
@@ -371,7 +372,7 @@ final class SimulatedDisk implements Disk {
         return isJournal(name) && name.endsWith(".log");
     }
 
-    /** {@return whether any segment reuses the file of a trimmed segment} */
+    /** {@return whether any journal segment reuses the file of an earlier segment that was trimmed} */
     boolean holdsSegmentUsedAgain() {
         return names.entrySet().stream()
                 .anyMatch(file -> isSegment(file.getKey()) && file.getValue().isUsedAgain());

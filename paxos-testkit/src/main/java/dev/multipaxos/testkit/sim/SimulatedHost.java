@@ -34,7 +34,7 @@ abstract class SimulatedHost extends SimulatedProcess {
 
     private static final int GROUPS_MAX = 20_000;
 
-    /** One run of the process. */
+    /** The host's process, from a start to the next stop or crash. */
     private record Incarnation(HostRuntime runtime, FileStorage files, HostThreads threads) {}
 
     final int id;
@@ -43,7 +43,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     private final SimulatedHosts<?> world;
     private final @Nullable JoinConfig joinConfig;
     private final SimulatedClock clock;
-    // The replicas of this run that have been checked after their start, or that have failed to start.
+    // The replicas in the current process that have been checked after their start, or that have failed to start.
     private final Set<HostedGroup<?, ?, ?>> checked = new HashSet<>();
     private @Nullable Incarnation incarnation;
     private @Nullable SimulatedTransport transport;
@@ -69,7 +69,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     /** {@return the group types with which the host starts} */
     abstract List<GroupType<?, ?, ?>> types();
 
-    /** Called when the store with the given number may be deleted. */
+    /** Called when a group has left this host, so that its state machine's store may be deleted. */
     abstract void onGroupLeft(int store);
 
     /** Called when the process has ended. */
@@ -262,7 +262,7 @@ abstract class SimulatedHost extends SimulatedProcess {
         }
     }
 
-    /** {@return an upper bound on the bytes of logs that the last compaction of the journal has copied} */
+    /** {@return an upper bound on the bytes that the last journal compaction copied from the groups' logs} */
     final long copiedBytes() {
         return copiedBytes;
     }

@@ -115,7 +115,10 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         return now() <= faultsFrom ? 1 : (now() - faultsFrom + 999) / 1_000;
     }
 
-    /** Traces a message. The catalog never becomes quiescent, so its heartbeats are left out. */
+    /**
+     * Traces a message. The heartbeats of the catalog (the metadata group) are left out, because they never stop,
+     * unlike those of other idle groups.
+     */
     @Override
     final long sent(int from, int to, SimulatedNetwork.Parcel parcel) {
         Message message = parcel.message();
@@ -414,7 +417,10 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                 state);
     }
 
-    /** {@return whether a state machine may keep setting timers, so that its group never stays quiescent} */
+    /**
+     * {@return whether a state machine may keep setting timers, so that its group never stays quiescent (idle and
+     * silent)}
+     */
     boolean mayHavePeriodicTimers() {
         return false;
     }

@@ -61,8 +61,8 @@ final class SimulatedJobs {
     }
 
     /**
-     * Schedules the first tick and the first round of the scrubber, which checks the disk for corruption. These two
-     * events trigger all other jobs.
+     * Schedules the node's first tick. Also schedules the first round of the scrubber, which checks the disk for
+     * corruption. These two events trigger all other jobs.
      */
     void begin() {
         planTick();

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries checksummed frames between nodes, as a real transport does. A frame is delivered intact or not at all, and
- * may be delayed or duplicated. Connections use the real handshake. In other respects this network is less reliable
- * than any real transport: a real transport preserves the order of frames, but this network may not.
+ * may be delayed or duplicated. Connections use the real handshake. Unlike a real transport, this network may also
+ * reorder frames.
  */
 final class SimulatedNetwork {
 
@@ -54,7 +54,7 @@ final class SimulatedNetwork {
      *
      * @param message the protocol message in the frame, if there is one
      * @param group the name of the frame's group on hosts, and otherwise empty
-     * @param isBulk whether the receiver gets the frame from its bulk connection
+     * @param isBulk whether the frame arrives on the separate connection for bulk data, such as snapshots
      */
     record Parcel(Bytes frame, @Nullable Message message, String group, boolean isBulk) {}
 
@@ -86,7 +86,7 @@ final class SimulatedNetwork {
     private final int[][] admitted; // by sender, receiver: the receiver's incarnation that admitted the sender
     private final long[] cloggedUntil; // by node
     private final List<@Nullable Late> late = new ArrayList<>(); // by node
-    // tasks that resend the frames that were held back for a clogged node
+    // The frames to and from a clogged node are held back for a while. These tasks resend them.
     private final List<Runnable> held = new ArrayList<>();
     private long lastConnection; // the id of the latest client connection
 
@@ -103,7 +103,10 @@ final class SimulatedNetwork {
 
     // ---- fault injection ----
 
-    /** Applies a fault to each frame with the given probability. A suppressed fault only consumes random numbers. */
+    /**
+     * Applies a fault to each frame with the given probability. A suppressed fault has no effect, but it still consumes
+     * random numbers, so that the run's other random choices stay the same.
+     */
     void enable(Fault fault, double probability, boolean isSuppressed) {
         probabilities.put(fault, probability);
         if (isSuppressed) {

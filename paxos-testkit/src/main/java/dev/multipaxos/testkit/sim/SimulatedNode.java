@@ -46,8 +46,8 @@ final class SimulatedNode extends SimulatedProcess {
 
     private int life; // incremented at every start and every crash
     private int version; // the application version
-    // The number of times that the node's limits were raised. Limits are raised only after the node is allowed to vote.
-    // Until then, the node uses the limits that were set at bootstrap.
+    // The number of times that the node's size limits were raised by an upgrade. Until the node is allowed to vote, it
+    // keeps the limits that were set at bootstrap.
     private int upgrades;
     private long pausedUntil;
     // The latest end time of any pause. Events that a pause has deferred do not run before this time, even if the pause
@@ -61,8 +61,9 @@ final class SimulatedNode extends SimulatedProcess {
     private final LeaderInvariants leaderInvariants = new LeaderInvariants(); // across all incarnations
 
     private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
-    private boolean hasReasonToLead; // as of the end of the last turn (event loop iteration)
-    private boolean confirmed; // whether any incarnation was seen to be confirmed; see isConfirmed()
+    // Whether the node was allowed to lead despite a full disk, at the end of the last turn (event loop iteration).
+    private boolean hasReasonToLead;
+    private boolean confirmed; // whether the node was ever allowed to vote; see isConfirmed()
     private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
     private @Nullable Impostor stranger; // null unless an impostor has replaced the node
@@ -553,8 +554,8 @@ final class SimulatedNode extends SimulatedProcess {
             return false;
         }
         if (facts.trimmedUpTo() == 0) {
-            // The node could rebuild the whole store from its own journal, so leave the loss to a later fault
-            // injection.
+            // The journal is still complete, so the node could rebuild the store without its peers. Leave the loss to a
+            // later fault injection.
             return true;
         }
         simulation.crash(this, true);
@@ -567,7 +568,10 @@ final class SimulatedNode extends SimulatedProcess {
 
     // ---- impostors ----
 
-    /** {@return a second process with this node's id} The caller sets the new process's disk with {@link #becomes}. */
+    /**
+     * {@return an impostor: a second process with this node's id} The caller sets the new process's disk with {@link
+     * #becomes}.
+     */
     SimulatedNode twin(SplittableRandom itsRandom) {
         hasTwin = true;
         SimulatedNode twin = new SimulatedNode(simulation, swarm, itsRandom, invariantChecker, id);

@@ -66,7 +66,7 @@ record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable,
 
     @Override
     public long durableSlot() {
-        store.flush(); // The node calls durableSlot exactly when it would flush a managed store, so flush here.
+        store.flush(); // The node calls durableSlot whenever it would flush a ManagedStateMachine's store.
         long slot = store.durableSlot();
         onDurable.accept(slot);
         return slot;

@@ -22,8 +22,9 @@ import java.util.function.LongConsumer;
  */
 final class SimulatedWiring implements Wiring {
 
-    // Both limits include a margin of 500 ms, because a snapshot may advance the log time, and this class notices the
-    // advance only after a delay.
+    // These two limits bound how far a batch's timestamp may be ahead of the log time (the time derived from earlier
+    // batches). Both include a margin of 500 ms, because a snapshot may advance the log time, and this class notices
+    // the advance only after a delay.
     private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;
@@ -70,8 +71,8 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Returns an accelerated clock. Elections take only milliseconds in the simulation, so transfer timeouts of several
-     * seconds would otherwise practically never expire.
+     * Returns an accelerated clock. A simulated run is so short that the timeouts of snapshot transfers, which last
+     * seconds, would otherwise practically never expire.
      */
     @Override
     public TimeSource transferTime() {
@@ -164,10 +165,10 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. Normally, the
-     * timestamp may be ahead of the log time by at most the largest allowed jump of the wall clock. If the node has
-     * already renewed the sessions, the timestamp may be ahead by up to half the session timeout. The batch that renews
-     * the sessions may have any timestamp.
+     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. A timestamp that
+     * is far ahead would expire the client sessions. Normally, the timestamp may therefore be ahead by at most the
+     * largest allowed jump of the wall clock. If the node has already renewed the sessions, the timestamp may be ahead
+     * by up to half the session timeout. The batch that renews the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {
@@ -228,7 +229,8 @@ final class SimulatedWiring implements Wiring {
 
             @Override
             public void readReady(long token, long slot) {
-                // Nodes other than the leader query the members directly, so they have no read round to check.
+                // Only a leader confirms reads with a round of messages at its ballot. Other nodes query the members
+                // directly, so there is no round to check.
                 if (node.replica().isLeader()) {
                     invariantChecker
                             .consensus()

@@ -171,9 +171,10 @@ public record SimulationConfig(
     }
 
     /**
-     * Simulates groups on hosts instead of one group of standalone nodes. The number of nodes then is the number of
-     * initial hosts, and is at least three if its range allows that. One run in four may have any number of groups in
-     * the range. The other runs choose among the six lowest numbers of the range.
+     * Simulates groups on hosts instead of one group of standalone nodes. {@code sizeMin} and {@code sizeMax} then
+     * bound the number of initial hosts, which is at least three if these bounds allow it. One run in four may have any
+     * number of groups from {@code fewest} to {@code most}. The other runs choose among the six lowest of these
+     * numbers.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000
@@ -199,7 +200,10 @@ public record SimulationConfig(
         return groupsMax > 0;
     }
 
-    /** Throws an {@link IllegalArgumentException} if a fault is forced that the selected kind of cluster lacks. */
+    /**
+     * Throws an {@link IllegalArgumentException} if a forced fault does not exist for the selected kind of cluster
+     * (standalone nodes or hosts).
+     */
     void checkForced() {
         for (Fault fault : Fault.values()) {
             if (forced.contains(fault) && (hasHosts() ? fault.needsNodes() : fault.needsHosts())) {

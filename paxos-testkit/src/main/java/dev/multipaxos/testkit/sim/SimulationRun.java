@@ -8,7 +8,10 @@ interface SimulationRun {
     /** {@return the random choices of the run} */
     String describe();
 
-    /** Injects faults until the cluster's progress reaches the limit, heals the cluster, and checks its recovery. */
+    /**
+     * Injects faults for {@code maxEvents} events (milliseconds on hosts), then ends the faults and checks that the
+     * cluster recovers.
+     */
     Result run(long maxEvents);
 
     /** Releases the resources of the state machines. */

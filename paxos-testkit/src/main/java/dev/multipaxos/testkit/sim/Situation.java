@@ -115,7 +115,10 @@ public enum Situation {
     READ_CONFIRMED,
     /** A read was refused, at a follower or at a leader that stepped down. */
     READ_REFUSED,
-    /** A leader received the acknowledgement of a read round after it had started a later round. */
+    /**
+     * A leader confirms reads with rounds of messages to a quorum. An acknowledgement for one round arrived after the
+     * leader had started a later round.
+     */
     READ_ROUND_OVERTAKEN,
 
     // ---- calls ----
@@ -194,7 +197,7 @@ public enum Situation {
      * known again.
      */
     UNKNOWN_SLOT_RESOLVED,
-    /** A node whose disk was wiped was refused, and stopped. */
+    /** A node whose disk had been wiped was refused by its peers, and stopped. */
     WIPED_NODE_REFUSED,
     /** A node that restarted on an older copy of its disk was refused, and stopped. */
     OLD_COPY_REFUSED,
@@ -216,13 +219,13 @@ public enum Situation {
      * configuration.
      */
     FOREIGN_DIRECTORY_REFUSED,
-    /** An old copy of a disk was started many times without reaching a peer. */
+    /** A node was started many times on an old copy of its disk, without reaching a peer. */
     OLD_COPY_STARTED_OFTEN,
-    /** A call reached a quiescent group on a host. */
+    /** A call reached a quiescent group (an idle group that sends no messages) on a host. */
     QUIESCENT_GROUP_CALLED,
     /** Twenty or more groups had pending calls at the same time. */
     MANY_GROUPS_BUSY,
-    /** A host opened a replica that a move had assigned to it. */
+    /** A group was moved to a host, and that host opened its new replica. */
     GROUP_MOVED,
     /** A move or a change of the number of replicas was cancelled while it was in progress. */
     MOVE_CANCELLED,

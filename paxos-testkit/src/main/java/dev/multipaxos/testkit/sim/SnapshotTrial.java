@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tests the life cycle of a snapshot. The snapshot is captured between two slots, and is written while the state
  * machine continues to run. It is then restored, either into a fresh state machine or into a state machine that has
- * advanced beyond the snapshot. The restored machine must then behave like the original.
+ * advanced beyond the snapshot. The restored machine, called the <i>copy</i>, must then behave like the original.
  */
 final class SnapshotTrial<C, R extends @Nullable Object> {
 

@@ -17,9 +17,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a durable state machine for testing snapshots. The state machine belongs to no node. Callers use the wrapper as
- * they would use a non-durable state machine. The wrapper simulates a process restart before it installs a snapshot,
- * and often also during the install.
+ * Wraps a durable state machine (one with its own store) that belongs to no node and is used only to test snapshots.
+ * Callers use the wrapper as they would use a non-durable state machine. The wrapper simulates a process restart before
+ * it installs a snapshot, and often also during the install.
  */
 final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 

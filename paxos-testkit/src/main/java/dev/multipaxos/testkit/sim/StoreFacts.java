@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks what the store of one node's state machine must contain, across restarts of the node. Besides its own state,
- * the state machine stores entries on behalf of the library. A crash may revert the store to an earlier slot, so this
- * class keeps the expected entries for each slot to which the store may revert.
+ * the state machine stores key-value entries on behalf of the library, such as client sessions. A crash may revert the
+ * store to an earlier slot, so this class keeps the expected entries for each slot to which the store may revert.
  */
 final class StoreFacts {
 

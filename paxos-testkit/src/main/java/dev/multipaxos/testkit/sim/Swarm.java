@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
  * @param segmentBytes the size of a journal segment
  * @param limits the limits of a node
  * @param theme the scenario that the run focuses on
- * @param retention the policy for snapshots and log retention. Its transfer rate is measured on the accelerated clock
- *     that snapshot transfers use.
+ * @param retention the policy for snapshots and log retention. Snapshot transfers use a clock that runs faster than the
+ *     node's, and the policy's transfer rate refers to that clock.
  * @param scrubMicros the time between two rounds of the scrubber (the background check of the disk), or 0 to disable
  *     the scrubber
  * @param snapshotPaddingBytes the padding added to a snapshot
@@ -42,7 +42,8 @@ import java.util.stream.IntStream;
  * @param chaosMicros the mean time between two injections of faults that occur at a point in time, such as a crash
  * @param probability the probability of each per-message fault
  * @param faults the enabled faults
- * @param without the faults that were chosen but are suppressed; they still consume the same random numbers
+ * @param without the faults that were chosen but are suppressed; they still consume random numbers, so that the run's
+ *     other random choices stay the same
  * @param unbounded whether any disk may be corrupted, in which case only safety is checked
  * @param forcesOnLoop whether the event loops fsync the journals themselves
  * @param newcomers the number of nodes that may join
@@ -141,7 +142,8 @@ record Swarm(
             drawn.add(random.nextBoolean() ? Fault.LOSS : WITH_DUELS.get(random.nextInt(WITH_DUELS.size())));
         }
         if (size > VOTERS_SPARE_TWO && random.nextInt(8) == 0 && config.faults().contains(Fault.LATE_VOTER)) {
-            // Add this fault explicitly. It needs a large cluster, so chance alone would rarely make it effective.
+            // LATE_VOTER has an effect only in a large cluster. Chance alone would rarely select both, so add the fault
+            // explicitly.
             drawn.add(Fault.LATE_VOTER);
         }
         drawn.addAll(theme.faults(random, config.faults()));
@@ -225,9 +227,9 @@ record Swarm(
     }
 
     /**
-     * {@return the limit on cached results} The limit is usually low enough to cause the eviction of sessions, but it
-     * allows one result per client. This method uses a separate random generator, so the run's other random choices
-     * stay unchanged.
+     * {@return the limit on the bytes of results that the sessions cache} The limit is usually low enough to cause the
+     * eviction of sessions, but it allows one result per client. This method uses a separate random generator, so the
+     * run's other random choices stay unchanged.
      */
     private static long answerBytesMax(long seed, int clients) {
         SplittableRandom random = new SplittableRandom(~seed);
@@ -235,7 +237,10 @@ record Swarm(
         return random.nextInt(4) == 0 ? 1 << 20 : clients * 160L + most;
     }
 
-    /** Decides whether the event loops fsync the journals. Uses a separate random generator. */
+    /**
+     * Decides whether the event loops fsync the journals. Uses a separate random generator, so that the run's other
+     * random choices stay unchanged.
+     */
     private static boolean forcesOnLoop(long seed) {
         return new SplittableRandom(Long.reverse(seed)).nextInt(4) == 0;
     }
@@ -255,8 +260,9 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run has leadership transfers. Uses a separate random generator. The result is always false
-     * for seeds from 0 to {@link #RECORDED_MAX}, so that the recorded seeds still find their bugs.
+     * Decides whether the run has leadership transfers. The result is always false for seeds from 0 to {@link
+     * #RECORDED_MAX}, so that the recorded seeds still find their bugs. For other seeds, a separate random generator
+     * decides.
      */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
@@ -389,8 +395,8 @@ record Swarm(
 
     /**
      * Adds leases. In the simulation, a lease may be longer than the election timeout, although {@code Timing} does not
-     * allow this. With such a long lease, only the lease itself prevents other nodes from being elected. The safety
-     * margin covers the clock drift of {@link #clockRate}.
+     * allow this. With such a long lease, only the lease itself prevents other nodes from being elected. The leader
+     * relies on only a part of each lease, to allow for the clock drift of {@link #clockRate}.
      */
     private static Parameters withLeases(Parameters parameters, double elections, boolean drift) {
         long nanos = (long) (elections * parameters.electionTicks() * TICK_MICROS * 1_000);

@@ -5,9 +5,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a safety invariant is violated or a healed cluster makes no progress. The message is one line. It
- * contains the inputs that reproduce the run, the number of the event at which the violation was detected, and a
- * description of the violation.
+ * Thrown when a safety invariant is violated or the cluster makes no progress after the faults have ended. The message
+ * is one line. It contains the inputs that reproduce the run, the number of the event at which the violation was
+ * detected, and a description of the violation.
  */
 public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -74,7 +74,7 @@ public final class Violation extends RuntimeException {
     public String check() {
         int colon = what.indexOf(':');
         String head = colon < 0 ? what : what.substring(0, colon);
-        // the head is an exception's class name, which is less specific than the exception's message
+        // A head that contains a dot is an exception's class name, which is less specific than the exception's message.
         boolean exception = head.indexOf('.') > 0;
         return (exception ? what.split("[0-9]", 2)[0] : head).replaceAll("[0-9]+", "#");
     }

@@ -75,9 +75,9 @@ public interface Workload<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the sequential specification: the results that a single copy would give to one client at a time. The
-     * clients' complete history is checked against the specification. A query must leave the specification's state
-     * unchanged.
+     * Returns the sequential specification: the results that a single, unreplicated state machine would give if it
+     * served one call at a time. The clients' complete history is checked against the specification. A query must leave
+     * the specification's state unchanged.
      *
      * @return the specification, or null (the default) to skip this check
      */

@@ -30,7 +30,7 @@ final class WorkloadGroup {
 
     private final boolean isLarge;
     private final Map<Long, Bytes> commands = new HashMap<>(); // by call id
-    private int lastPlainRead; // Reads without a query have negative numbers.
+    private int lastPlainRead; // Reads without a query get negative call ids.
 
     /** Creates a group. If {@code isLarge} is set, its snapshots are padded so that they need their own files. */
     WorkloadGroup(

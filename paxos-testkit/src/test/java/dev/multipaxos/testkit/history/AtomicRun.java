@@ -113,7 +113,10 @@ final class AtomicRun<S, C, R> {
         }
     }
 
-    /** Executes a call. Each slot has two commands. A command that leaves the state unchanged counts as a read. */
+    /**
+     * Executes a call. The recorded log puts two commands in each slot. A command that leaves the state unchanged
+     * counts as a read.
+     */
     private void execute(Call call) {
         Object partition = specification.partition(call.command);
         S state = states.getOrDefault(partition, specification.initial());

@@ -215,9 +215,10 @@ class RandomHistoriesTest {
 
     /**
      * Checks that the counterexample is minimal. The operations in the counterexample are called <i>blamed</i>. An
-     * operation is <i>excused</i> if it may be omitted and its response is ignored. There must be no order that
-     * explains the blamed operations, even if all other operations are excused. If any one blamed operation is excused
-     * too, some order must explain the remaining blamed operations.
+     * operation is <i>excused</i> if it may be omitted and its response is ignored. An order <i>explains</i> operations
+     * if it respects real time and produces their responses. No order may explain the blamed operations, even if all
+     * other operations are excused. If any one blamed operation is excused too, some order must explain the remaining
+     * blamed operations.
      */
     private static <S, C, R> void assertBlamesTheFewest(
             Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String description) {

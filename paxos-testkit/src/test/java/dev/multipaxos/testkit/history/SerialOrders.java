@@ -18,7 +18,8 @@ final class SerialOrders {
     private SerialOrders() {}
 
     /**
-     * {@return whether the reads are explained by an order in which the writes to each register have rising timestamps}
+     * {@return whether some serial order produces the recorded reads} Only orders in which the writes to each register
+     * have rising timestamps are considered.
      */
     static boolean anyExplains(List<Transaction<String, Integer>> history, Order order) {
         return search(
@@ -28,7 +29,7 @@ final class SerialOrders {
                 (a, b) -> !precedes(b, a, order) && (stamp(a) < stamp(b) || !share(a, b, SerialOrders::writeRegister)));
     }
 
-    /** {@return whether the order of the timestamps explains the reads} */
+    /** {@return whether running the transactions in timestamp order produces the recorded reads} */
     static boolean timestampsExplain(List<Transaction<String, Integer>> history, Order order) {
         return search(history, List.of(), Map.of(), (a, b) -> {
             if (stamp(a) != stamp(b)) {

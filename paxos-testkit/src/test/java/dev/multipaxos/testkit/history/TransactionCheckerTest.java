@@ -21,8 +21,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests each anomaly together with a similar history that is serializable. Also tests the invalid inputs that the
- * checker rejects.
+ * Tests each anomaly together with a similar history that is serializable. The names G0, G1a, G1b, G1c and G-single are
+ * Adya's terms for isolation anomalies. Also tests the invalid inputs that the checker rejects.
  */
 class TransactionCheckerTest {
 

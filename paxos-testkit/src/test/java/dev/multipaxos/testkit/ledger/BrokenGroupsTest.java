@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Simulates hosts whose ledgers each have one bug, and checks that the failure message names the problem and the group.
- * A variable that is created for one run stands for a static field.
+ * Where a bug needs a static field, the test uses a variable that all state machines of one run share.
  */
 class BrokenGroupsTest {
 
@@ -58,7 +58,10 @@ class BrokenGroupsTest {
 
     // ---- bugs that only many groups reveal
 
-    /** All replicas of one group put equal receipts into the cache, so they never disagree. */
+    /**
+     * Returns ledgers that share one cache of receipts, keyed by booking number. The replicas of one group produce
+     * equal receipts, so the cache does harm only if there are several groups.
+     */
     private static LedgerWorkload withSharedReceipts() {
         Map<Long, Receipt> receipts = new HashMap<>();
         return specified(() -> new Ledger() {

@@ -53,8 +53,9 @@ class WitnessedSnapshotTest {
     }
 
     /**
-     * The power fails during the fsync, so the install record may survive although its fsync never completed. The
-     * snapshot is lost, because the disk dropped a write.
+     * A node appends an install record to its journal when it installs a peer's snapshot. Here the power fails during
+     * the record's fsync, so the record may survive although that fsync never completed. The snapshot is lost, because
+     * the disk dropped a write.
      */
     @Test
     void an_install_record_that_survives_without_its_snapshot_is_allowed_if_the_disk_lost_the_snapshot()

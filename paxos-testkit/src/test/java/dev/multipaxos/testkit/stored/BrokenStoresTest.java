@@ -36,7 +36,8 @@ class BrokenStoresTest {
     }
 
     /**
-     * Drops the library's entries. This state machine's counts are correct, but a retried command is executed twice.
+     * Drops the entries that the library asks it to store, which include the client sessions. This state machine's
+     * counts are correct, but a retried command is executed twice.
      */
     private static class Forgetful extends Tally {
         Forgetful(Place place) {

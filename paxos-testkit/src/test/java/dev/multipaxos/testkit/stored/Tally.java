@@ -31,7 +31,8 @@ class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
 
     final Path file;
     final SortedMap<Integer, Long> counts = new TreeMap<>();
-    final Map<Bytes, Bytes> entries = new HashMap<>(); // the library's entries
+    // Entries that the library asks the state machine to store, such as client sessions.
+    final Map<Bytes, Bytes> entries = new HashMap<>();
     private final int slotsInTransaction;
     private final int slotsForcedAtOnce;
     private @Nullable FileChannel channel; // null until the first write
