@@ -181,7 +181,10 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    /** A backup of nodes always has a slot, and a backup of hosts has slots only if it has groups. */
+    /**
+     * Tells the two kinds of backup apart. A backup of standalone nodes always has a slot number. A backup of hosts has
+     * one only if it contains groups.
+     */
     private static boolean isOfHosts(BackupResult result) {
         return !result.groups().isEmpty() || result.slot() == 0;
     }

@@ -61,7 +61,10 @@ record Cluster(
         return selected != null && selected.isPositive() ? selected.positive() : 1;
     }
 
-    /** Finds out whether the members are hosts or nodes, and checks that the selected group suits them. */
+    /**
+     * Finds out whether the members are hosts or standalone nodes. Also checks the selected group, which must be a name
+     * for hosts and an id for nodes.
+     */
     Target target(Operator operator) throws IOException {
         Operator view;
         try {
@@ -138,7 +141,8 @@ record Cluster(
                 // These queue limits must be large enough for the largest frame, but the tool never reaches them.
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                .withHandshakeDeadline(half()) // A whole request may take twice as long as this deadline.
+                // Half of the timeout, because a whole request may take twice as long as the handshake deadline.
+                .withHandshakeDeadline(half())
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
         try {

@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * The groups of a host cluster, combined from the listings of all responding hosts. No group is woken.
+ * The groups of a host cluster, combined from the listings of all responding hosts. Listing the groups does not wake
+ * idle ones.
  *
  * @param rows the groups, sorted by name
  * @param isComplete false if an authorizer has hidden any group
@@ -29,7 +30,7 @@ record GroupTable(List<Row> rows, boolean isComplete) {
     /**
      * One group.
      *
-     * @param info the group's entry in the most recent copy of the catalog
+     * @param info the group's entry in the most recent copy of the catalog (the metadata group that lists all groups)
      * @param replicas the status of the replicas, by host
      * @param silent the group's hosts that did not respond
      */

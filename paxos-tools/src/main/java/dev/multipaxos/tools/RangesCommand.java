@@ -109,7 +109,10 @@ final class RangesCommand {
         }
     }
 
-    /** Fails if the file is a backup of ranges, which the command for other backups would report as damaged. */
+    /**
+     * Fails with advice if the file is a backup of ranges. Without this check, the commands for ordinary backups would
+     * report such a file as damaged.
+     */
     static void rejectRangesBackup(Path file, String command) throws IOException {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
             return;

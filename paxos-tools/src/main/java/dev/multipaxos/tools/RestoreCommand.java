@@ -93,8 +93,8 @@ final class RestoreCommand implements Callable<Integer> {
                     CommandFailed.USAGE, "--at: add --live to restore a group into that running cluster");
         }
         try (Restoration restoration = open(place)) {
-            // Only the command line may select a group. The environment and the settings file describe a running
-            // cluster.
+            // Only the command line may select a group. A group in the environment or the settings file refers to a
+            // running cluster, not to the backup.
             member.configure(restoration, spec.findOption("--group").getValue());
             if (live) {
                 restoreLive(restoration);

@@ -72,8 +72,9 @@ final class RotateKeysCommand implements Callable<Integer> {
     }
 
     /**
-     * Asks the leader for snapshots until the witness has finished its key rotation. A witness can delete its old
-     * journal only after the leader has taken a snapshot that covers that journal.
+     * Asks the leader for snapshots until the witness has finished its key rotation. A witness has no state machine, so
+     * it cannot take snapshots itself. It can delete its old journal only after the leader has taken a snapshot that
+     * covers that journal.
      */
     private static void supplySnapshots(
             Operator operator, ClusterStatusProbe clusterStatusProbe, String witness, CompletableFuture<?> rotation) {

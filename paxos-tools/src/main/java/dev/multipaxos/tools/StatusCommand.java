@@ -135,7 +135,7 @@ final class StatusCommand implements Callable<Integer> {
 
     // ---- text output ----
 
-    /** Prints a member. {@code host} is the status of the whole host if the member belongs to a catalog. */
+    /** Prints a member. {@code host} is the status of the whole host if the member is a host, and null otherwise. */
     private void print(Target target, ClusterStatusProbe members, int member, @Nullable HostStatus host) {
         ClusterStatusProbe.Answer answer = members.answer(member);
         NodeStatus status = answer.status();

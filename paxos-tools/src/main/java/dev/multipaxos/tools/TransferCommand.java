@@ -35,8 +35,8 @@ final class TransferCommand implements Callable<Integer> {
     private static final long POLL_MILLIS = 200;
 
     /**
-     * The minimum time to wait for a drain to make progress. A host starts transfers only once a second, so a very
-     * short timeout could expire before any progress is visible.
+     * The minimum time to wait for progress while a host transfers the leadership of all its groups. A host starts
+     * transfers only once a second, so a very short timeout could expire before any progress is visible.
      */
     private static final Duration PATIENCE_MIN = Duration.ofSeconds(3);
 

@@ -152,7 +152,8 @@ class HostCommandsTest {
                 .startsWith("{\"group\":\"7\",\"members\":[{\"id\":1,");
         assertThat(succeed("members").lines()).hasSize(3);
 
-        // The rotation comes first, because a host keeps its journal for a while after an operator's snapshot.
+        // Rotate the keys before taking snapshots. A host keeps its journal for a while after an operator's snapshot,
+        // which would delay the rotation.
         Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
         assertThat(succeed("rotate-keys", "2")).contains("all files are encrypted with key 'new'");
 
@@ -198,7 +199,8 @@ class HostCommandsTest {
         hosts.get(0).group(COUNTER, "g2").prefer(3).join();
         await(() -> leaderOf("g0") == 1 && leaderOf("g1") == 1 && leaderOf("g2") == 3);
 
-        // Both groups lose their preferred leader, but only g1 is then released, so only g1 may return.
+        // Both g0 and g1 move away from their preferred leader, host 1. The operator's transfer of g0 must last,
+        // whereas g1 returns when host 1 is preferred again.
         assertThat(eventually("transfer", "2", "--group", "g0")).contains("host 2 is the leader of group \"g0\"");
         assertThat(eventually("transfer", "--from", "3")).contains("host 3 leads no group");
         hosts.get(0).group(COUNTER, "g1").prefer(2).join();

@@ -101,7 +101,8 @@ class HostDrillIT {
             awaitOnSurvivor(addresses(old)[2]);
 
             processes.get(0).destroyForcibly().onExit().join();
-            // The survivor has learned the commands, but its journal may lag. This command needs its synced vote.
+            // The survivor has learned the commands, but may not have synced them yet. With one host dead, the next
+            // command needs the survivor's vote, which forces a sync of its journal.
             client.group("g0", Codec.int64(), Codec.int64()).propose(0L).join();
             processes.get(1).destroyForcibly();
             isLoaded = false;
@@ -128,7 +129,7 @@ class HostDrillIT {
         }
     }
 
-    /** Waits until each replica on a host is beyond every command that was acknowledged so far. */
+    /** Waits until each replica on a host has caught up with every command that was acknowledged so far. */
     private static void awaitOnSurvivor(String host) throws IOException {
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
             Map<String, Long> chosen = new HashMap<>();
