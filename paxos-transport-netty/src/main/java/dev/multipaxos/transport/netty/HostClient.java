@@ -43,7 +43,7 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>{@link PaxosException.NotHere} if no group has that name;
  *   <li>{@link PaxosException.OutcomeUnknown} if the group was removed while the command was in flight;
- *   <li>{@link PaxosException.NodeStopped} if the group has stopped on half of its hosts.
+ * <li>{@link PaxosException.NodeStopped} if the group has stopped on at least half of its hosts.
  * </ul>
  */
 public final class HostClient implements AutoCloseable {

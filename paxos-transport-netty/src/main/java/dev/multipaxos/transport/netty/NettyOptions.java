@@ -29,8 +29,8 @@ import java.util.List;
  *     is chosen at random between half and all of the current backoff. With a higher maximum, it takes longer to
  *     reconnect to a node that has come back
  * @param bulkIdle how long an additional connection to a node may be idle before it is closed; 10 s by default. Such
- *     connections carry bulk data or long frames. A shorter time causes more reconnects. A longer time keeps an extra
- *     socket open for each node
+ *     connections carry bulk data, such as snapshots, or frames over 16 KiB. A shorter time causes more reconnects. A
+ *     longer time keeps an extra socket open for each node
  * @param eventLoopThreads the number of threads that serve the connections; 1 by default. With more threads, the
  *     connections of many clients can be served on more processors, but more messages are passed between threads
  * @param sharesThread whether the node's event loop runs on the first of the threads that serve the connections; true

@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TCP transport. Each pair of nodes has two connections: a node sends on the connection that it opened, and
- * receives on the one that its peer opened. When needed, a node opens one additional connection for long frames and
- * another for bulk data. A client connects to the same port as the nodes do, and receives its responses on the
- * connection that it opened.
+ * receives on the one that its peer opened. When needed, a node opens one additional connection for long frames (over
+ * 16 KiB) and another for bulk data, such as snapshots. A client connects to the same port as the nodes do, and
+ * receives its responses on the connection that it opened.
  *
  * A frame whose length exceeds the limit is rejected before any memory is allocated for it, and the first checksum
  * mismatch closes the connection. Until the handshake completes on both sides, the limit is 64 KiB regardless of the

@@ -102,7 +102,8 @@ public final class Tls {
      *     entry may be {@code multipaxos://CLUSTER}: a process with a machine certificate then also accepts the
      *     {@code multipaxos://} certificates of that cluster's nodes and clients
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or includes all names of a client pattern
+     * @throws IllegalArgumentException if a pattern is malformed, or matches every name that one of the client patterns
+     *     matches
      */
     public Tls withMembers(String... namePatterns) {
         Tls changed = copied();
@@ -117,7 +118,8 @@ public final class Tls {
      * @param namePatterns patterns for DNS names or SPIFFE ids, as in {@link #withMembers}, which replace any earlier
      *     ones
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or a member pattern includes all of its names
+     * @throws IllegalArgumentException if a pattern is malformed, or one of the member patterns matches every name that
+     *     it matches
      */
     public Tls withClients(String... namePatterns) {
         Tls changed = copied();

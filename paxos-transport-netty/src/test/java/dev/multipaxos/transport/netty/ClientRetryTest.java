@@ -151,7 +151,7 @@ class ClientRetryTest {
             client.cluster.hung.add(1);
             client.cluster.elect(2);
 
-            // The default deadline of a call is 10 s.
+            // The failover must take well under the default deadline of a call, which is 10 s.
             assertThat(client.execute("command")).isLessThan(ofSeconds(5));
         }
     }

@@ -81,7 +81,7 @@ public final class ModelCluster {
 
     int keepAlives;
 
-    /** How long a query runs on a view. */
+    /** How long a query runs before it returns its result. */
     int queryMillis;
 
     ModelCluster(MemoryNetwork network, boolean hosted) {

@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
  * futures itself, because a handoff to another thread would cost more than all the other work. While the event loop
- * runs callbacks, other threads may access the calls. If a callback blocks, a watchdog thread fails the calls whose
- * deadline passes, and starts another thread to run the remaining callbacks ({@code docs/decisions/0031}).
+ * runs callbacks, it releases its lock on the pending calls, so other threads may access them. If a callback blocks, a
+ * watchdog thread fails the calls whose deadline passes, and starts another thread to run the remaining callbacks
+ * ({@code docs/decisions/0031}).
  */
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
@@ -107,7 +108,8 @@ public final class Callbacks {
     public void serve() {
         boolean interrupted = Thread.interrupted(); // restored below, for the thread that closes the client
         for (PendingCall<?> call = ended.poll(); call != null; call = ended.poll()) {
-            // A lost increment is harmless, because the watchdog only checks whether the counter has changed.
+            // The increment is not atomic. A lost increment is harmless, because the watchdog only checks whether the
+            // counter has changed.
             taken.lazySet(taken.get() + 1);
             try {
                 call.completeFuture();

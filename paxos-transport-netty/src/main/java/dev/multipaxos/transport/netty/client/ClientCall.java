@@ -22,7 +22,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * What a call asks for.
      *
      * @param freshness the freshness that a query requires; null for a command
-     * @param bookmark the bookmark that the result advances
+     * @param bookmark the caller's record of the last slot that it has seen, which the result advances
      * @param nearest whether the query should go to the nearest replica
      * @param known for a watch, the digest of the last result; otherwise 0
      */
@@ -36,8 +36,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         }
 
         /**
-         * Creates a query. A read that needs no leader always goes to the nearest replica, unless it is a plain local
-         * read.
+         * Creates a query. A read that needs no leader goes to the nearest replica. The exception is a local read
+         * without a freshness requirement, which goes there only if {@code nearest} is true.
          */
         public static Request read(Freshness freshness, boolean nearest, long known) {
             ReadTerms terms = termsOf(freshness);
@@ -74,7 +74,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     /** The number of submissions that were not refused. While this number is 0, the call cannot take effect. */
     private int submissions;
 
-    /** The window that counts the call while it is in flight; otherwise null. */
+    /** The flow-control window that counts the call while it is in flight; otherwise null. */
     private @Nullable ResponseWindow window;
 
     private int windowGeneration;
@@ -154,7 +154,10 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         sequence = number;
     }
 
-    /** {@return whether the server may hold the call until there is news} Flow control ignores such calls. */
+    /**
+     * {@return whether the server may delay its response until it has something new to report} Flow control ignores
+     * such calls.
+     */
     boolean isLongPoll() {
         return isWatch() || isFeed();
     }
@@ -186,7 +189,10 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         sentNanos = nowNanos;
     }
 
-    /** {@return for how long no member has confirmed this watch's result} The time counts from the first check. */
+    /**
+     * {@return for how long no member has confirmed this watch's result} The time counts from the first call of this
+     * method.
+     */
     long unconfirmedNanos(long nowNanos) {
         if (!isUnconfirmed) {
             isUnconfirmed = true;
@@ -195,7 +201,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return nowNanos - unconfirmedSinceNanos;
     }
 
-    /** Restarts the timeout of the current attempt, because the member is still working on it. */
+    /** Restarts the timeout of the current attempt, because the member has reported that the query is still running. */
     void markRunning(long nowNanos) {
         sentNanos = nowNanos;
     }

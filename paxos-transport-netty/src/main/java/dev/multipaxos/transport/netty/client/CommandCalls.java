@@ -95,7 +95,8 @@ public final class CommandCalls {
                 }
             }
         }
-        // The cluster keeps all results from the floor on, so they all count.
+        // The floor is the lowest sequence number whose result the cluster still keeps. Flow control counts every
+        // command from the floor on, because their results all use memory in the cluster.
         while (session.hasCapacity() && !waiting.isEmpty() && window.admit(session.next() - session.floor())) {
             ClientCall<?> call = waiting.remove();
             call.numbered(session.next());
@@ -135,7 +136,8 @@ public final class CommandCalls {
     }
 
     private static long nonce() {
-        // The nonce is negative, so it cannot be mistaken for a session id, which is positive.
+        // The nonce identifies a request to open a session. It is negative, so it cannot be mistaken for a session id,
+        // which is positive.
         return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
     }
 

@@ -113,8 +113,8 @@ public final class GroupClient {
     }
 
     /**
-     * Sends the reads for the nearest replica to the leader instead. A watch's query then gets its response at once,
-     * because a delayed response would look like an unresponsive leader.
+     * Sends the reads for the nearest replica to the leader instead. A watch's query then asks for an immediate
+     * response instead of waiting for a change, because the wait would look like an unresponsive leader.
      */
     public void fallBackToLeader() {
         nearestReads.onLost();
@@ -211,7 +211,9 @@ public final class GroupClient {
         locator.onTime(now);
     }
 
-    /** {@return whether the leader is silent only because flow control has let no call through} */
+    /**
+     * {@return whether the leader is silent only because the client's flow control has kept every call from being sent}
+     */
     private boolean isHeldBack() {
         return !locator.isLocating()
                 && (commandWindow.isHeldBack() || queryWindow.isHeldBack())

@@ -3,8 +3,8 @@ package dev.multipaxos.transport.netty.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the members to which a {@link GroupClient} sends its calls, and passes their responses to it. Owned by one
- * event loop.
+ * Finds the members to which a {@link GroupClient} sends its calls, and passes the members' responses back to that
+ * client. Owned by one event loop.
  */
 public interface Locator {
 

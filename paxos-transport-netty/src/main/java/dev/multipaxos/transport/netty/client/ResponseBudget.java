@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the bytes of the large responses that a client expects from all its groups together. A server disconnects a
- * client whose responses overflow its queues. Each {@link ResponseWindow} reserves bytes here, and windows that must
- * wait take turns. Guarded by the lock on the client's calls.
+ * client whose responses overflow its queues. A {@link ResponseWindow} limits the commands or the queries of one group,
+ * and reserves bytes here for their responses. If the budget is used up, the windows wait and take turns. Guarded by
+ * the lock on the client's calls.
  */
 final class ResponseBudget {
     /** The initial limit, which fits into the queues of a server with default settings. */
@@ -15,7 +16,7 @@ final class ResponseBudget {
 
     private static final long LIMIT_MIN = 256 << 10;
 
-    /** A lowered limit grows by one byte for this many bytes received. */
+    /** A lost connection may lower the limit. The limit then grows again by one byte for this many bytes received. */
     private static final int RECOVERY_DIVISOR = 64;
 
     private final Set<ResponseWindow> waiting = new LinkedHashSet<>();
@@ -78,7 +79,10 @@ final class ResponseBudget {
         limit = Math.min(LIMIT_MAX, limit + bytes / RECOVERY_DIVISOR);
     }
 
-    /** Lowers the limit if it may have been too high for the server, which does not report why it disconnects. */
+    /**
+     * Halves the limit if large responses were outstanding. They may have caused the disconnect, and a server does not
+     * report why it disconnects.
+     */
     void onConnectionLost() {
         lostConnections++;
         if (reserved > 0) {

@@ -8,22 +8,35 @@ import java.util.function.LongConsumer;
  * limit shrinks by halves, and grows by one call per response. Guarded by the lock on the client's calls.
  */
 final class ResponseWindow {
-    /** Calls with smaller responses never wait for the calls of other windows. */
+    /**
+     * The size from which a response counts as large. Calls with smaller responses do not use the shared budget, so
+     * they never wait for the calls of other windows.
+     */
     private static final int LARGE_BYTES = 1_024;
 
     /**
-     * The initial limit for commands. Unlike a query, a command cannot be repeated if the prediction was far too low,
-     * because the cluster evicts a session whose unacknowledged results are too large.
+     * The initial limit for commands. Queries need none, because a query can be repeated if its response was far larger
+     * than predicted. A command cannot: if a session's unacknowledged results are too large, the cluster evicts the
+     * session and the results are lost.
      */
     private static final int INITIAL_COMMANDS = 100;
 
-    /** The factor by which the predicted size grows if another connection is lost before any response arrives. */
+    /**
+     * Oversized responses may make the server disconnect. Each time a connection is lost before any response arrives,
+     * the predicted size therefore grows by this factor.
+     */
     private static final int SUSPICION_FACTOR = 8;
 
-    /** How long calls without a response are counted while the client receives no large responses at all. */
+    /**
+     * Calls that get no response stop counting as in flight after this time, if the client receives no large responses
+     * for any group.
+     */
     private static final long STALL_NANOS = 250_000_000;
 
-    /** How long calls without a response are counted while they may be queued after other large responses. */
+    /**
+     * The longer time that applies instead while other large responses arrive, because the missing responses may be
+     * queued after them.
+     */
     private static final long STALL_NANOS_MAX = 2_000_000_000;
 
     private final ResponseBudget budget;
@@ -32,7 +45,9 @@ final class ResponseWindow {
     private long peak; // the largest number of calls that were outstanding together
     private int unanswered;
     private int inFlight;
-    private int generation; // only the calls that were sent in this generation count as in flight
+    // Incremented when the window stops counting stalled calls. Only calls of the current generation count as in
+    // flight.
+    private int generation;
     private long recentBytes; // the size of the largest recent response
     private long suspectedBytes; // the size that would explain the lost connections; 0 after a response
     private long reserved;
@@ -133,8 +148,8 @@ final class ResponseWindow {
     }
 
     /**
-     * Stops counting calls that get no response. Their group may have no quorum, or they may be waiting for a lock that
-     * only a later call releases. Called periodically.
+     * Stops counting calls that get no response, so that they do not block other calls. Their group may have no quorum,
+     * or they may be waiting for a lock that only a later call releases. Called periodically.
      */
     void onTime(long now) {
         if (hasProgressed || seenLargeResponses != budget.largeResponses()) {

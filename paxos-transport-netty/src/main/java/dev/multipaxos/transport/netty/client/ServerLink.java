@@ -295,7 +295,9 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         errorsLogged.clear();
         writeQueue.connected(connection.channel());
         notBeforeNanos = connector.nanoTime();
-        if (knowsChanges) { // This request goes first, so its response precedes all others. Updates follow unasked.
+        // Request the membership first, so that this response precedes all others. The member then reports later
+        // changes without being asked.
+        if (knowsChanges) {
             offer(new ClientMessage.Describe(0));
         }
         runtime.runTask(user::onConnected);

@@ -380,7 +380,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                 || cause instanceof NotYetConnectedException) { // With epoll, this means that the connect failed.
             LOG.debug("connection with {} broke: {}", remote, cause.toString());
         } else {
-            // The JVM throws the same error if it cannot start a thread, which is no reason to stop.
+            // Running out of memory stops the node. The JVM also throws OutOfMemoryError if it cannot start a thread,
+            // but that is no reason to stop.
             if (cause instanceof OutOfMemoryError error
                     && !String.valueOf(error.getMessage()).contains("native thread")) {
                 onOutOfMemory(error);

@@ -139,7 +139,9 @@ public final class EventLoops implements AutoCloseable {
             @Override
             public void executeAfterIo(Runnable task) {
                 try {
-                    first.schedule(task, 0, TimeUnit.NANOSECONDS); // Netty collects the due tasks once per poll.
+                    // Netty collects due tasks once per poll of the sockets, so a task with zero delay runs after the
+                    // next poll.
+                    first.schedule(task, 0, TimeUnit.NANOSECONDS);
                 } catch (RejectedExecutionException e) {
                     LOG.debug("the transport is closed: {}", e.getMessage());
                 }

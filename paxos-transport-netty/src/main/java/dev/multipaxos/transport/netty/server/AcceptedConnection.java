@@ -55,7 +55,8 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException {
-        // Authenticate first, because the receiver records the hello that it checks.
+        // Authenticate first, because the node records the contents of every hello (handshake frame) that it checks,
+        // and must not record an impostor's.
         String authenticationError = authenticationError(HandshakeIdentity.node(hello));
         if (authenticationError != null) {
             reject(context, authenticationError, Bytes.EMPTY);
@@ -151,7 +152,9 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onOutOfMemory(OutOfMemoryError error) {
-        if (sender != null) { // Closing a client's connection frees its buffers, so a client cannot stop the member.
+        // Reporting the error stops the member, so it is reported only for a peer. For a client, closing the connection
+        // frees its buffers.
+        if (sender != null) {
             receiver.onOutOfMemory(error);
         }
     }

@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An additional connection to a node. Frames on this connection do not delay frames on the ordinary connection. The
- * additional connection is opened on demand and closed after an idle period.
+ * An additional connection to a node, for long frames or for bulk data. Frames on this connection do not delay frames
+ * on the ordinary connection. The additional connection is opened on demand and closed after an idle period.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class AuxiliaryConnection implements PeerLink.Use {

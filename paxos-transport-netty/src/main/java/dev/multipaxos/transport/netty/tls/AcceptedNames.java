@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The configured patterns that decide whether a machine certificate belongs to a member or a client. Immutable. */
+/**
+ * The configured patterns that decide whether a machine certificate belongs to a member or a client. A machine
+ * certificate has a DNS name or a SPIFFE id, and no {@code multipaxos://} URI. Immutable.
+ */
 public final class AcceptedNames {
 
     /** Accepts no machine certificates. */

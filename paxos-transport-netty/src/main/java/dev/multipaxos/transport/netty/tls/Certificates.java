@@ -45,7 +45,8 @@ public final class Certificates implements AutoCloseable {
     // The following fields are owned by the thread that polls the files.
     private List<byte[]> contents;
     private String lastError = ""; // the error of the last poll
-    private boolean startedWithFlaw; // Only the initial files can be flawed; a reload rejects flawed files.
+    // Whether peers would reject the certificate that was loaded at startup. A reload never accepts such a certificate.
+    private boolean startedWithFlaw;
     private IntSupplier node = () -> 0;
     private String loggedError = ""; // the last error that was logged
 

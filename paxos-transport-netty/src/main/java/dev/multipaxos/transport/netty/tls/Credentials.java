@@ -51,7 +51,8 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
         while (next.isPresent()) {
             X509Certificate last = next.get();
             chain.add(last);
-            // Once the chain has reached a trusted CA, only peers that trust a different CA need more certificates.
+            // Once the chain has reached a trusted CA, further certificates help only peers that trust a different CA.
+            // They are then added only if they are currently valid.
             boolean isOptional =
                     chain.stream().anyMatch(link -> authority(link, authorities).isPresent());
             next = bundle.stream()

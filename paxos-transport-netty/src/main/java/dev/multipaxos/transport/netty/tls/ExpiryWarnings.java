@@ -55,7 +55,10 @@ final class ExpiryWarnings {
                 });
     }
 
-    /** Short-lived certificates are always close to expiry, so only an overdue renewal deserves a warning. */
+    /**
+     * Returns whether the last fifth of the validity period has begun. A short-lived certificate is always within 30
+     * days of its expiry, so it gets a warning only when its renewal is this late.
+     */
     private static boolean isInLastFifth(X509Certificate certificate, Instant now) {
         Duration validity = Duration.between(certificate.getNotBefore().toInstant(), end(certificate));
         return now.isAfter(end(certificate).minus(validity.dividedBy(5)));

@@ -64,8 +64,8 @@ public record PemFiles(Path certificates, Path key, Path authorities) implements
 
     private IOException unusable(X509Certificate certificate, GeneralSecurityException cause) {
         return new IOException(
-                key + " has no key of the kind that " + certificates + " needs, "
-                        + certificate.getPublicKey().getAlgorithm() + ", or none that Java supports: "
+                key + " has no key of the kind that " + certificates + " needs ("
+                        + certificate.getPublicKey().getAlgorithm() + "), or Java does not support the key: "
                         + cause.getMessage() + ". " + PrivateKeys.SUPPORTED,
                 cause);
     }

@@ -227,9 +227,13 @@ class ClientSessionEndTest {
         }
     }
 
+    /**
+     * A session can have only {@code Limits.SESSION_WINDOW} commands in flight. Further commands wait in the client and
+     * are not sent, so they can safely move to the next session.
+     */
     @ParameterizedTest
     @EnumSource
-    void commands_that_wait_for_the_window_run_once_in_the_next_session(Kind kind) {
+    void unsent_commands_run_once_in_the_next_session(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
             for (int i = 0; i < 2 * Limits.SESSION_WINDOW; i++) {

@@ -100,7 +100,7 @@ class PeerReconnectTest implements Transport.Receiver {
     }
 
     @Test
-    void the_widest_allowed_delays_reach_their_maximum_without_overflow() {
+    void the_backoff_grows_to_the_largest_allowed_maximum_without_overflow() {
         start(OPTIONS.withReconnect(ofMillis(1), ofHours(1)));
 
         runUntilAttempts(RECONNECTS, ofHours(RECONNECTS));

@@ -18,10 +18,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
 /**
- * Finds the hosts of the group with a given name through the catalog, and is the route to that group's leader. When the
- * leader is unknown, the client sends a locate request to one host after another. Frames address the group by its id,
- * not its name, and the client drops the session when the id changes. A request to one group therefore never reaches a
- * later group of the same name. Owned by one event loop.
+ * Looks up the hosts of a named group in the catalog (the metadata group that lists all groups), and routes calls to
+ * that group's leader. When the leader is unknown, the client sends a locate request to one host after another. Frames
+ * address the group by its id, not its name, and the client drops the session when the id changes. A request to one
+ * group therefore never reaches a later group of the same name. Owned by one event loop.
  */
 final class CatalogLocator implements Locator, Route {
     private static final long PAUSE_NANOS_MIN = 10_000_000;
@@ -39,7 +39,9 @@ final class CatalogLocator implements Locator, Route {
     private final NearestHostRoute nearest;
     private final GroupClient calls;
 
-    /** The hosts on which the group has state for this client. */
+    /**
+     * The hosts to which this client has sent the group's frames. They keep state for routing responses to this client.
+     */
     private final Set<Integer> called = new TreeSet<>();
 
     private final Set<Integer> stopped = new TreeSet<>();
@@ -119,8 +121,8 @@ final class CatalogLocator implements Locator, Route {
 
     /**
      * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
-     * of other calls arrive before the locate response. If that response then fails those calls, the client knows that
-     * they were not accepted.
+     * of other calls arrive before the locate response. If the locate response then makes those calls fail, for example
+     * because the group was removed, the client can report that they were not executed.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {

@@ -29,9 +29,9 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLocator.class);
 
     /**
-     * The client leaves a member after this many refusals if the member cannot redirect it to a leader. With the pauses
-     * between them, these refusals take about one second. Leaving sooner would not help, because the connected member
-     * announces the leader as soon as it knows the leader.
+     * The client leaves a member after this many refusals if the member cannot redirect it to a leader. Including the
+     * backoff after each one, these refusals take about one second. Leaving sooner would not help, because the
+     * connected member announces the leader as soon as it knows the leader.
      */
     private static final int REFUSALS_IN_PLACE_MAX = 6;
 
@@ -261,7 +261,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 if (!notLeader.diskFull().isEmpty() && members.keySet().equals(Set.of(leader.node()))) {
                     calls.commands().failRefused(); // No other member could accept the commands.
                     if (!calls.needsLeader()) {
-                        return; // Skip the pause, so that the next call is not delayed either.
+                        return; // Skip the backoff, so that the next call is not delayed.
                     }
                 }
             }

@@ -180,7 +180,8 @@ final class NearestHostRoute implements Route {
         }
         reads().onResult(result);
         long now = connector.nanoTime();
-        // Leave a watch on its working host, because the race's winner may be cut off from the other replicas.
+        // Repeat the race periodically, but not for a watch. Its current host works, whereas a new winner may be cut
+        // off from the other replicas.
         if (isServed && !read.isWatch() && now - racedNanos > RACE_EVERY_NANOS) {
             endRace();
             race(now);
@@ -218,7 +219,8 @@ final class NearestHostRoute implements Route {
         if ((awaitsResponse && now - awaitsSinceNanos > connector.retryNanos())
                 || reads().hasTimedOut(now, (reads().hasPlainReads() ? 2 : 1) * connector.retryNanos())) {
             leave("it does not respond");
-            // If the current host is merely distant, it wins again and keeps serving the read.
+            // If a read has used half of its time, race again. A host that is merely distant wins again and keeps
+            // serving the read.
         } else if (reads().isHalfOver(now)) {
             race(now);
         }
