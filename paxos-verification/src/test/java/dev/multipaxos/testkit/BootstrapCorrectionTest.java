@@ -276,6 +276,7 @@ class BootstrapCorrectionTest {
         assertThat(forgetful.status().failure()).isInstanceOf(StorageRefused.class);
     }
 
+    /** A storage id identifies a node's disk. Each member records the storage ids of its peers. */
     @Test
     void a_storage_id_recorded_under_a_wrong_member_list_is_ignored_under_the_corrected_list() {
         Membership wrong = members(3, 7_100);

@@ -44,7 +44,10 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** One group with three replicas, real files and local sockets, which is called in one of the four possible ways. */
+/**
+ * One group with three replicas, real files and local sockets. A test calls the group in one of four ways: through a
+ * {@code PaxosNode}, a {@code PaxosGroup}, a {@code PaxosClient} or a {@code HostClient}.
+ */
 final class CalledGroup implements AutoCloseable {
     static final int VALUE_BYTES = 4_096;
     static final int PENDING_CALLS = 256;

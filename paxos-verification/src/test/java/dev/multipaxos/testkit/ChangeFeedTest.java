@@ -97,7 +97,7 @@ class ChangeFeedTest {
         }
     }
 
-    /** Submits commands as a client whose frames are not checked for duplicates. */
+    /** Submits commands in a raw client frame, so that the test controls their sessions and sequence numbers. */
     private static long submit(Cluster cluster, Command... commands) throws WireException {
         CompletableFuture<Bytes> response = new CompletableFuture<>();
         LocalTransport transport = (LocalTransport) requireNonNull(cluster.transports.get(1));
@@ -144,7 +144,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void a_cursor_keeps_the_journal_up_to_its_limit_and_a_new_member_fetches_it_from_the_others() {
+    void a_cursor_retains_the_log_up_to_its_limit_and_a_new_member_can_read_that_log() {
         try (Cluster cluster = new Cluster(3).onFiles(directory)) {
             cluster.retention = SHORT;
             Cursor small = cluster.startAll()
@@ -191,7 +191,8 @@ class ChangeFeedTest {
             writer.propose(last).join();
             await(() -> seen.contains(last));
             subscription.close();
-            writer.changeFeed().openCursor("index").join(); // Another slot ends the subscription's wait.
+            // The closed subscription is still waiting for a new slot. This command provides one, so that it ends.
+            writer.changeFeed().openCursor("index").join();
             subscription.ended().join();
         }
         assertThat(seen).containsExactly(0L, 1L, 2L, 3L);

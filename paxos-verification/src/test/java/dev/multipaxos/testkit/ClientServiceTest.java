@@ -183,7 +183,7 @@ class ClientServiceTest {
     @Test
     void a_partitioned_member_rejects_a_pending_watch_query() throws Exception {
         try (Cluster cluster = new Cluster(3)) {
-            // The query waits for this timeout.
+            // The member holds the watch query until this timeout expires.
             cluster.timing = cluster.timing.withCallDeadline(Duration.ofMillis(500));
             cluster.startAll().awaitLeader();
             Client client = new Client(cluster, 3);

@@ -83,7 +83,7 @@ class CommandCheckTest {
     @Test
     void an_interrupt_flag_set_by_a_codec_fails_no_request() throws IOException {
         Codec<String> interrupts = decoding(Codec.utf8(), text -> {
-            // Only on a member's thread.
+            // Set the flag only on a member's thread, because the client uses this codec too.
             if (text.equals("interrupt") && Thread.currentThread().getName().matches("paxos-\\d.*")) {
                 Thread.currentThread().interrupt();
             }

@@ -161,7 +161,7 @@ class DiskFullTest {
             for (int id = 1; id <= 3; id++) {
                 isRefused(cluster.node(id));
                 int node = id;
-                // It may first try to transfer leadership.
+                // A leader may try to transfer leadership before it steps down.
                 Cluster.await(() -> !cluster.node(node).status().isLeader());
                 assertThat(cluster.node(id)
                                 .read(Consistency.LOCAL, () -> cluster.counter(node).sum)

@@ -34,8 +34,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the same tests against all four ways to call a group. The tests of one way share their members, so each test
- * starts from the count that it finds.
+ * Runs the same tests against all four ways to call a group: {@code PaxosNode}, {@code PaxosGroup}, {@code PaxosClient}
+ * and {@code HostClient}. The group counts its commands. The tests of one way share that group, so no test can assume
+ * that the count starts at 0.
  */
 @ParameterizedClass
 @EnumSource(Way.class)

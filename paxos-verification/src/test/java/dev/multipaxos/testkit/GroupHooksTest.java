@@ -24,7 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests admission, order and leader work with all four ways to call a group. */
+/**
+ * Tests three features: checking commands before they are proposed ({@code admit}), executing a session's commands in
+ * order, and running application code on the leader ({@code whileLeading}). Each is tested with every {@link Way} to
+ * call a group.
+ */
 @Timeout(180)
 class GroupHooksTest {
     /** Refuses or rewrites some commands. A command {@code from N} returns N, and all others return the count. */

@@ -169,7 +169,10 @@ class HostBackupTest {
         assertThat(file).doesNotExist();
     }
 
-    /** One client increments the groups in turn, so at any moment the sums descend, and differ by at most one. */
+    /**
+     * One client increments the groups in turn. At any single moment, no group's sum therefore exceeds that of an
+     * earlier group, and the sums differ by at most one.
+     */
     @Test
     void a_backup_of_ranges_under_load_has_the_state_of_one_moment() throws Exception {
         int count = 8;

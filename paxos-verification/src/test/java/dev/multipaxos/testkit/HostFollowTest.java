@@ -75,7 +75,8 @@ class HostFollowTest {
 
         @Override
         public void status(FollowStatus status) {
-            // The status was computed slightly earlier, so the time is used only together with a check of the files.
+            // The status was computed slightly earlier, so this time may be too late. catchUp therefore also checks the
+            // files.
             complete = Instant.now().minus(status.lag());
         }
 
@@ -124,7 +125,10 @@ class HostFollowTest {
         return follower;
     }
 
-    /** {@return whether a group stays quiescent until the backup has confirmed it once more} */
+    /**
+     * {@return whether a group stays quiescent (idle and silent) until the backup next confirms that it has all of the
+     * group's commands}
+     */
     private boolean isConfirmedWithoutWaking(Follower follower, String name) {
         var group = old.get(1).group(COUNTER, name);
         Cluster.await(old::isQuiescent);

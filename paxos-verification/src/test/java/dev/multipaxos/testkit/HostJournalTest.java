@@ -110,7 +110,8 @@ class HostJournalTest {
         takeSnapshotOfLarge(1);
         takeSnapshotOfLarge(2);
         replaceAllSegments(1, 2);
-        hosts.stop(1, 2); // Without a restart, they could send the slots from memory instead of a snapshot.
+        // Restart hosts 1 and 2. Otherwise they could send the slots from memory instead of a snapshot.
+        hosts.stop(1, 2);
 
         hosts.start(1, 2, 3);
 

@@ -87,7 +87,10 @@ class HostRestoreTest {
                 .isNotEqualTo(fresh.storage(3).foundingRecord());
     }
 
-    /** Otherwise a host could vote in a group, be restored again, and vote without its promises. */
+    /**
+     * If the groups opened earlier, a host could vote in a group, be restored from the backup a second time, and then
+     * vote again without remembering its promises.
+     */
     @Test
     void restored_groups_do_not_open_before_all_hosts_have_met() throws IOException {
         try (NewHosts fresh = new NewHosts(directory.path(), 1, 2, 3);

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests watches, bookmarks and bounded staleness while a host's group rests, moves, restarts or is removed. */
+/**
+ * Tests watches, bookmarks and bounded staleness while a host's group is quiescent (idle and silent), moves, restarts
+ * or is removed.
+ */
 @Timeout(120)
 class HostedWatchesAndBookmarksTest {
     private final Hosts hosts = new Hosts(Path.of("unused")); // The hosts store their data in memory.
@@ -72,7 +75,7 @@ class HostedWatchesAndBookmarksTest {
     }
 
     @Test
-    void a_quiescent_group_serves_fresh_reads_transfers_and_watches_and_rests_again() {
+    void a_quiescent_group_serves_reads_transfers_and_watches_and_becomes_quiescent_again() {
         var group = hosts.get(1).create(COUNTER, "alice").join();
         group.propose(1L).join();
         awaitQuiescence();
@@ -191,7 +194,8 @@ class HostedWatchesAndBookmarksTest {
             alice.propose(1L, old).join();
         }
         assertThat(hosts.sum(3, "alice")).isEqualTo(20);
-        // Voting on this also records the creation as chosen, so host 3 knows the group after its restart.
+        // A journal marks a slot as chosen only with the next vote. This catalog command makes host 3 record the
+        // group's creation as chosen, so that it knows the group after its restart.
         hosts.counter(3, "alice").prefer(0).join();
         hosts.counter(3, "alice").snapshot().join();
         hosts.stop(3);

@@ -89,7 +89,7 @@ class LostSnapshotsTest {
         }
         long older = cluster.node(3).snapshot().join();
         SnapshotStore store = cluster.disk(3).snapshots();
-        // The open reader prevents deletion.
+        // The open reader keeps the older snapshot from being deleted when a newer one is taken.
         try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
             for (int i = 0; i < 20; i++) {
@@ -244,7 +244,7 @@ class LostSnapshotsTest {
         increment(node);
         node.snapshot().join();
         SnapshotStore store = single.disk(1).snapshots();
-        // The open reader prevents deletion.
+        // The open reader keeps the older snapshot from being deleted when a newer one is taken.
         try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
             increment(node);

@@ -243,7 +243,9 @@ class PaxosHostTest {
     void a_start_fails_if_a_group_type_is_missing_or_node_and_host_directories_are_confused() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        hosts.get(1).create(COUNTER, "later").join(); // Voting on this also records the first creation as chosen.
+        // A journal marks a slot as chosen only with the next vote. This command makes the host record the first
+        // group's creation as chosen.
+        hosts.get(1).create(COUNTER, "later").join();
         await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);
         GroupType<Counter, Long, Long> other =

@@ -50,7 +50,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a {@link RequestService} in whole clusters: client queries, calls to the leader, and feature level 8. */
+/**
+ * Tests a {@link RequestService} in whole clusters: client queries, calls to the leader, and the cluster's move to
+ * feature level 8, which such a service needs.
+ */
 @Timeout(120)
 class RequestServiceTest {
 
@@ -413,7 +416,7 @@ class RequestServiceTest {
     }
 
     @Test
-    void the_link_is_attached_before_the_store_is_opened() {
+    void a_service_gets_its_link_to_the_node_before_its_store_is_opened() {
         StoredService machine = new StoredService();
 
         others.add(PaxosNode.builder(machine, ScriptedService.CODEC, ScriptedService.CODEC)

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that the store of a durable state machine opens only with the data directory that the store belongs to. Also
- * checks that existing data can be imported.
+ * Checks that the store of a durable state machine opens only with the data directory that the store belongs to. A
+ * store is <i>bound</i> once it has recorded that directory. Also checks that existing data can be imported.
  */
 @Timeout(180)
 class StoreBindingTest {

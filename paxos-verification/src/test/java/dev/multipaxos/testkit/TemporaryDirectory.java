@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A temporary directory for tests that also run with planted bugs, where JUnit's {@code TempDir} is not available. */
+/**
+ * A temporary directory for tests that are also run against deliberately planted bugs. Those runs bypass JUnit, so its
+ * {@code TempDir} is not available.
+ */
 record TemporaryDirectory(Path path) implements AutoCloseable {
 
     static TemporaryDirectory create() throws IOException {

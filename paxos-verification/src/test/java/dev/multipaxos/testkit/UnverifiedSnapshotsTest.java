@@ -33,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests applications with a snapshot bug: on every member, the snapshot is either unreadable or only partly read.
- * Checks that a corrected version of the application recovers all data.
+ * Checks that a corrected version of the application recovers all data. A snapshot is <i>unverified</i> until it has
+ * been restored successfully, and is then <i>promoted</i>. Until then, the node normally keeps the log that the
+ * snapshot covers.
  */
 @Timeout(120)
 class UnverifiedSnapshotsTest {

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests witnesses and zones through the public API of hosts, with real files and local sockets. */
+/**
+ * Tests witnesses and zones through the public API of hosts, with real files and local sockets. A witness host votes
+ * and keeps the logs. Unlike a <i>full</i> host, it runs no state machines.
+ */
 class WitnessHostTest {
 
     private Hosts hosts;

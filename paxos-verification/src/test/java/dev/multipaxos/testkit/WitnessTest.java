@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests a cluster of two full members (nodes 1 and 2) and a witness (node 3). */
+/**
+ * Tests a cluster of two full members (nodes 1 and 2) and a witness (node 3). A witness votes and keeps the log, but
+ * has no state machine.
+ */
 @Timeout(120)
 class WitnessTest {
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * states with the same canonical form as equal, which is called reduction.
  *
  * @param prospects flags for the events that may still affect the node; see the constants
- * @param durable the node's view of its disk
+ * @param durable the promise and the votes that the node believes to be on its disk
  * @param chosen the slots in memory that the node knows to be chosen
  * @param proposer the full proposer state; for a leader that has nothing left to propose, only the ballot and the votes
  *     for each slot are kept

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Visits every state that a cluster can reach within the {@link Bounds}, and checks each state. The search is breadth
  * first.
  *
- * <p>A state is a vector of numbers: each node's {@link Local}, the nodes that campaigned in each round, the crash
- * count, each slot's chosen value, each slot's relevant votes, and the ids of the messages in flight in ascending
- * order.
+ * <p>A state is a vector of numbers: the id of each node's state ({@link Local}), the nodes that campaigned in each
+ * round, the crash count, each slot's chosen value, each slot's relevant votes, and the ids of the messages in flight
+ * in ascending order.
  */
 final class Explorer {
 
@@ -102,7 +102,8 @@ final class Explorer {
         visited.add(hash, 0);
         frontier.add(state, first);
         int depth = 0;
-        long levelEnds = 1; // the number of states visited when the current level was complete
+        // The number of expanded states at which the search moves on to the next depth.
+        long levelEnds = 1;
         long expanded = 0;
         while (frontier.size() > 0) {
             long now = (expanded & 0x3FF) == 0 ? System.nanoTime() : lastReport;

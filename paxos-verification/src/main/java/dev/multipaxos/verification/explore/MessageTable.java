@@ -29,7 +29,8 @@ final class MessageTable {
         final long chosenUpTo; // the sender's chosen prefix; 0 if the message has none
         final boolean isPrepare;
         final boolean isAnswer; // a promise or vote, which has an effect only once
-        int watermark; // for an accept: the id of the heartbeat with the same chosen prefix
+        // For an Accept: the id of the heartbeat that reports the same chosen prefix (commit index).
+        int watermark;
 
         private NumberedMessage(int id, int from, int to, Message message) {
             this.id = id;
@@ -107,12 +108,12 @@ final class MessageTable {
     }
 
     /**
-     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and {@code Holds} are not
-     * carried, because they affect only timing, and timing is arbitrary in this model. Catch-up messages are not
-     * carried, because catch-up is a separate step. A rejection, or a heartbeat that reports no chosen slot, only makes
-     * a node step down or campaign in a higher round. Nodes may do both at any time, so these messages are omitted when
-     * states are reduced. A membership change also causes proposals for slots beyond the last explored slot, and these
-     * proposals are dropped.
+     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and progress reports
+     * ({@code Holds}) are not carried, because they affect only timing, and timing is arbitrary in this model. Catch-up
+     * messages are not carried, because catch-up is a separate step. A rejection, or a heartbeat that reports no chosen
+     * slot, only makes a node step down or campaign in a higher round. Nodes may do both at any time, so these messages
+     * are omitted when states are reduced. A membership change also causes proposals for slots beyond the last explored
+     * slot, and these proposals are dropped.
      */
     boolean isCarried(Message message) {
         if (message instanceof Heartbeat heartbeat) {

@@ -4,11 +4,11 @@ package dev.multipaxos.verification.explore;
  * Tracks which nodes have campaigned in which round, as one bit mask per round in the state vector.
  *
  * <p>A node may campaign in any round above the highest round that it knows, because a message could have informed it
- * of the rounds in between. If states are not reduced, that is the only rule. Reduction adds three rules. First, each
- * round is used only once. Second, a round may be skipped only if a node can still use it later. Third, nodes begin to
- * campaign in id order: node 2 only after node 1, and so on. The runs that these rules exclude differ only in ballot
- * numbers and proposer ids. The third rule does not apply if the membership can change, because nodes are then not
- * interchangeable.
+ * of the rounds in between. Reduction, the explorer's option to skip equivalent states, adds three rules to this one.
+ * First, each round is used only once. Second, a round may be skipped only if a node can still use it later. Third,
+ * nodes begin to campaign in id order: node 2 only after node 1, and so on. The runs that these rules exclude differ
+ * only in ballot numbers and proposer ids. The third rule does not apply if the membership can change, because nodes
+ * are then not interchangeable.
  */
 final class Rounds {
 

@@ -135,7 +135,9 @@ final class Steps {
         return local(meetAll(turn).after(), CanonicalState.ALL);
     }
 
-    /** Introduces all nodes to the replica, including non-members, so that it never forgets a node. */
+    /**
+     * Tells the replica about all nodes, including non-members, so that the set of nodes that it knows never changes.
+     */
     private Turn meetAll(Turn turn) {
         for (int node = 1; bounds.change() != null && node <= bounds.acceptors(); node++) {
             turn.take(new Input.Met(node, 0));

@@ -20,8 +20,9 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * A replica in a store that writes, flushes and crashes at random. After a crash it replays its journal, which it trims
- * as a host does. To its caller it must look exactly like a replica in the heap.
+ * A range replica that keeps its state in a store, and that writes, flushes and crashes at random. Like a host, it
+ * keeps a journal of commands, trims that journal, and replays it after a crash. To its caller it must look exactly
+ * like a replica that keeps its state in the heap.
  */
 final class CrashingReplica implements StateMachine<Request, Answer> {
 

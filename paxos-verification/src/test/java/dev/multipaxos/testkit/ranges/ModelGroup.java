@@ -53,7 +53,8 @@ final class ModelGroup {
     }
 
     /**
-     * Applies a command. As in a real group, log time follows a clock that is ahead, and slows down if it is behind.
+     * Applies a command. As in a real group, log time jumps forward if the clock is ahead of it. If the clock is
+     * behind, log time keeps advancing at a slower rate.
      */
     Answer apply(long nanos, long jumpMicros, Request command) {
         logMicros = Math.max(

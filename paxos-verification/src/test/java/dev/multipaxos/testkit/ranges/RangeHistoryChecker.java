@@ -114,7 +114,10 @@ public final class RangeHistoryChecker {
         throwIfViolated();
     }
 
-    /** Replays the commits in timestamp order. Every check must hold, and every view must see the replayed values. */
+    /**
+     * Replays the commits in timestamp order. Every condition that a transaction placed on a counter must hold, and
+     * every view (snapshot read of all ranges) must see the replayed values.
+     */
     private void checkCounters() {
         long[] counters = new long[Values.KEYS];
         for (Operation one : operations.stream()

@@ -37,7 +37,8 @@ import java.util.function.Supplier;
 /**
  * Simulates one history without consensus, using the production code of the range state machines, the clients and the
  * maintenance. Messages are delayed, reordered or lost. Clients and hosts can be killed after sending any message, and
- * clocks are skewed and jump. Some histories start in format 1, batch requests, or keep replicas in a store.
+ * clocks are skewed and jump. In some histories, the ranges start with the older command format (format 1), requests
+ * are batched, or replicas keep their state in a store.
  */
 final class RangeModel implements World {
 
@@ -115,7 +116,8 @@ final class RangeModel implements World {
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
         tickNanos = Math.max(8 * delayNanos, Maintenance.TICK.toNanos());
         jumpMicros = random.nextInt(4) == 0 ? JUMPS_MICROS[random.nextInt(JUMPS_MICROS.length)] : 0;
-        // When real time is about to reach a wrong timestamp, a commit may wait for up to 6 s.
+        // A clock jump can leave a timestamp in the future. If it is at most 6 s ahead, a commit waits until that time,
+        // so the deadline must be longer.
         deadline = Duration.ofNanos(Math.max(20 * delayNanos, jumpMicros == 0 ? 4_000_000_000L : 10_000_000_000L));
         rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0 && jumpMicros == 0);
         hasStores = random.nextInt(4) == 0;

@@ -258,7 +258,10 @@ class RangeReplicasTest {
             apply(Request.newBuilder().setCommit(part));
         }
 
-        /** Gives the upper keys away while they are written, and receives their versions back in random order. */
+        /**
+         * Splits off the upper keys while writes to them continue. Then merges the keys back, importing their versions
+         * in random order.
+         */
         private void splitAndMerge() {
             Transfer split = Transfer.newBuilder()
                     .setId(++transfers)

@@ -131,8 +131,8 @@ final class RangeTestClient {
     }
 
     /**
-     * Runs a view of all keys, a transaction that writes in all ranges, and a get. The future fails if one of them
-     * does.
+     * Runs a view (a snapshot read) of all keys, a transaction that writes in all ranges, and a get. The future fails
+     * if one of them does.
      */
     CompletableFuture<Void> useAllRanges() {
         return view(Operation.Kind.VIEW, client.view(), 0, Values.KEYS)

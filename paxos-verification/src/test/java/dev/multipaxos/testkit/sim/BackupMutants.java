@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.List;
 
-/** Bugs in the backup and restore of hosts. Each violates a rule of decision 61. */
+/** Bugs in the backup and restore of hosts. Each violates a rule of {@code docs/decisions/0061}. */
 final class BackupMutants {
     private static final String BACKUP = "testkit.HostBackupTest.";
     private static final String RESTORE = "testkit.HostRestoreTest.";

@@ -43,7 +43,10 @@ class HostBriefFullDiskTest {
         }
     }
 
-    /** The group's last write sees the full disk, and no later write can correct that view. */
+    /**
+     * The group's last write finds the disk full. The group then becomes quiescent (idle), so no later write shows it
+     * that space is available again.
+     */
     @Test
     void a_group_that_became_quiescent_during_a_brief_lack_of_space_accepts_values_again() {
         SteppedHosts world = new SteppedHosts(1);

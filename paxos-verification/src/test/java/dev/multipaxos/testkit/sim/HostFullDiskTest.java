@@ -26,8 +26,8 @@ class HostFullDiskTest {
     private final HostRecovery checks = new HostRecovery(world);
 
     /**
-     * Keeps the disk full by filling it again every second. This lasts longer than the pause between two urgent journal
-     * compactions.
+     * Keeps the disk full by filling it again every second. The disk stays full for longer than the host's pause
+     * between two journal compactions that try to free space.
      */
     private void keepFull(SteppedHost host) {
         for (int second = 0; second < 12; second++) {

@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Resizes, moves, cancels and retires at random, under load and with crashes. The requests follow each other so closely
- * that most of them amend a change in progress. {@code -Dhosts.seeds} sets the number of seeds, and {@code
- * -Dhosts.first} sets the first seed.
+ * Randomly resizes groups, moves them, cancels moves and retires hosts, under load and with crashes. The requests
+ * follow each other so closely that most of them amend a change in progress. {@code -Dhosts.seeds} sets the number of
+ * seeds, and {@code -Dhosts.first} sets the first seed.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The invariant checkers verify the results.
 class HostPlacementSearchTest {

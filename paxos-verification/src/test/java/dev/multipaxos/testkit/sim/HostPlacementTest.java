@@ -16,7 +16,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the groups of simulated hosts change their size, cancel moves, and use zones and witnesses. */
+/**
+ * Tests how the groups of simulated hosts change their size, cancel moves, and use zones and witnesses. A witness host
+ * votes and keeps the logs. Unlike a <i>full</i> host, it runs no state machines.
+ */
 class HostPlacementTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
@@ -84,7 +87,7 @@ class HostPlacementTest {
     }
 
     @Test
-    void a_group_shrinks_away_from_dead_hosts_and_then_survives_another_failure() {
+    void a_shrinking_group_drops_its_dead_hosts_and_then_survives_another_failure() {
         bootstrap(5);
         create("a", 5);
         world.host(2).kill();
@@ -188,7 +191,7 @@ class HostPlacementTest {
     }
 
     @Test
-    void stacked_moves_are_cancelled_together_although_one_has_taken_effect() {
+    void overlapping_moves_are_cancelled_together_although_one_has_taken_effect() {
         bootstrap(5);
         create("a", 3);
         world.host(5).kill();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how outages affect the sessions of a hosted group, in simulated time. Each host acts as a client and has its
- * own session.
+ * own session. A session is <i>dead</i> if its host is gone.
  */
 class HostSessionOutageTest {
     private static final String GROUP = "locks";

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a lagging full host takes over from a witness when the other full host is lost. */
+/**
+ * Tests that a lagging full host takes over from a witness when the other full host is lost. A witness votes and keeps
+ * the logs. Unlike a <i>full</i> host, it runs no state machines.
+ */
 class HostWitnessFailoverTest {
     private static final int LEADER = 1;
     private static final int WITNESS = 2;

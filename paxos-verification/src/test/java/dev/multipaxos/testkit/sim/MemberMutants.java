@@ -6,9 +6,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs in membership changes ({@code docs/internals/membership.md}). With the seeds recorded for planted bugs, the
- * simulation never changes the membership. Each bug is therefore detected by a small test, which provokes the
- * disagreement, stale read or stall that the bug causes.
+ * Bugs in membership changes ({@code docs/internals/membership.md}). A planted bug is normally caught by replaying a
+ * recorded seed of the simulation, but the runs with those seeds never change the membership. Each bug is therefore
+ * detected by a small test, which provokes the disagreement, stale read or stall that the bug causes.
  */
 final class MemberMutants {
 

@@ -64,7 +64,8 @@ final class MutantLoader extends ClassLoader {
             Class<?> loaded = findLoadedClass(name);
             if (loaded == null) {
                 byte[] bytes = bytes(name);
-                // Cluster members compare the code source of their classes, so each class must have a code source.
+                // A node reads the code source of classes to compute a fingerprint of its build, so each class must
+                // have one.
                 loaded = defineClass(name, bytes, 0, bytes.length, MutantLoader.class.getProtectionDomain());
             }
             return loaded;

@@ -161,7 +161,8 @@ class ReconnectsTest {
         cluster.loses = frame -> isTransferRequest(frame) && ++requests[0] > 0;
         cluster.priorities = id -> 1;
         cluster.restart(preferred, new SteppedCluster.Sum(), 0);
-        int longestSeconds = 16 * 8 * 4; // The first wait lasts eight election timeouts, each of four seconds.
+        // The wait between requests starts at eight election timeouts of four seconds, and grows to 16 times that.
+        int longestSeconds = 16 * 8 * 4;
 
         cluster.pass(ofSeconds(longestSeconds));
         assertThat(requests[0]).isEqualTo(4);

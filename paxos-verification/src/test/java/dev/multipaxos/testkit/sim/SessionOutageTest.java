@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how outages affect the sessions of complete nodes, in simulated time. Each node acts as a client and has its
- * own session.
+ * own session. A session is <i>dead</i> if its node is gone.
  */
 class SessionOutageTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);

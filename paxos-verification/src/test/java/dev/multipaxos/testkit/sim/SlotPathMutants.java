@@ -2,7 +2,10 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.List;
 
-/** Bugs on the path of a slot through a busy host. Each violates a rule of {@code docs/internals/hosts.md}. */
+/**
+ * Bugs in the optimizations that a host uses to replicate slots while many groups are busy. Each violates a rule of
+ * {@code docs/internals/hosts.md}.
+ */
 final class SlotPathMutants {
     private static final String TEST = "testkit.sim.HostSlotPathTest.";
 

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.List;
 
-/** Bugs in the views and the life cycle of a state machine's own store. */
+/** Bugs in the life cycle of a state machine's own store, and in the views (read snapshots) that queries use. */
 final class StoreMutants {
     private static final String QUERIES = "runtime.store.QueryRunnerTest.";
 
