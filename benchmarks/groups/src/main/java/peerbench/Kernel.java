@@ -37,9 +37,9 @@ final class Kernel {
     }
 
     /**
-     * Returns the CPU time of each thread, except the JIT compiler threads and the watchdog. The times are read per
-     * thread because Linux counts the CPU time of a whole process in ticks of 10 ms, which is too coarse for an idle
-     * process.
+     * Returns the CPU time of each thread, except the JIT compiler threads and the benchmark's watchdog thread. The
+     * times are read per thread because Linux counts the CPU time of a whole process in ticks of 10 ms, which is too
+     * coarse for an idle process.
      */
     static Map<Path, Long> threadNanos(long pid) throws IOException {
         return threadNanos(pid, name -> !name.contains(COMPILER) && !name.startsWith(WATCHDOG));

@@ -23,7 +23,10 @@ final class RangesBank implements Bank {
     private Table<Long, Long> notes;
     private long border;
 
-    /** Whether a transfer uses require and add instead of reads and writes. */
+    /**
+     * Whether a transfer sends the balance check and the changes to the servers ({@code require} and {@code add}),
+     * instead of reading the balances and then writing them.
+     */
     volatile boolean isOneCommand;
 
     private final boolean isOnDisk;

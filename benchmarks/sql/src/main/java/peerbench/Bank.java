@@ -25,7 +25,7 @@ interface Bank extends AutoCloseable {
         return true;
     }
 
-    /** Prepares the bank for a step, for example by moving leadership to the intended node. */
+    /** Prepares the bank for a step (one measurement), for example by moving leadership to the intended node. */
     default void beforeStep() throws Exception {}
 
     /** Throws if the step that has just ended did not run in the intended deployment. */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The parsed command line: the banks to measure, the numbers of clients and the durations. */
+/** The parsed command line: the banks (databases under test) to measure, the numbers of clients and the durations. */
 record BankPlan(
         List<Variant> banks,
         List<Integer> clients,
@@ -111,7 +111,10 @@ record BankPlan(
                 .toList();
     }
 
-    /** Returns the directory for a bank's files. Each variant has its own, because variants may run together. */
+    /**
+     * Returns the directory for a bank's files. Each variant (a system with its options) has its own directory, because
+     * variants may run at the same time.
+     */
     Path folder(Variant variant) {
         return DATA.resolve(variant.text().replaceAll("[^A-Za-z0-9]", "-"));
     }

@@ -4,8 +4,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Measures each bank once per round and prints a table of medians. With the arguments {@code table FILE...}, prints the
- * table again from saved results. Exits with status 1 if a measurement failed, and with 2 if the arguments are invalid.
+ * Measures each bank (database under test) once per round and prints a table of medians. With the arguments
+ * {@code table FILE...}, prints the table again from saved results. Exits with status 1 if a measurement failed, and
+ * with 2 if the arguments are invalid.
  */
 public final class BankRunner {
     private BankRunner() {}

@@ -19,7 +19,10 @@ interface Comparison {
      */
     Bank bank(String system, Map<String, String> options, Path folder);
 
-    /** Creates a variant's bank. Throws an {@link IllegalArgumentException} if the system or an option is unknown. */
+    /**
+     * Creates the bank for a variant, which is a system with its options. Throws an {@link IllegalArgumentException} if
+     * the system or an option is unknown.
+     */
     default Bank bank(Variant variant, Path folder) {
         Map<String, String> options = Env.parseOptions(variant.options());
         String topology = variant.topology().equals("procs") ? "" : "@" + variant.topology();

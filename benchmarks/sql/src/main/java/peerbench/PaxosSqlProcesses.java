@@ -46,7 +46,7 @@ final class PaxosSqlProcesses {
         members.get(0).ask("open " + accounts + " " + balance, RESPONSE_SECONDS);
     }
 
-    /** Makes the first process the leader, so that the leader's profile always has the same name. */
+    /** Makes the first process the leader, so that a profiler's output for the leader always has the same file name. */
     void makeFirstLeader() throws Exception {
         members.get(0).ask("lead", RESPONSE_SECONDS);
     }

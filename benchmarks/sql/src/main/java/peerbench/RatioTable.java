@@ -16,7 +16,10 @@ final class RatioTable {
     private static final String BASELINE = "postgresql";
     private static final String TARGET_CLIENTS = "64";
 
-    /** The minimum throughput of each system with 64 clients on spread accounts, relative to the baseline. */
+    /**
+     * The target of each system: its minimum throughput, as a multiple of PostgreSQL's, with 64 clients under
+     * {@link Workload#SPREAD}.
+     */
     private static final Map<String, String> TARGETS =
             Map.of("paxos-sql", "2", "paxos-jdbc@embedded", "1.5", "paxos-jdbc", "0.7");
 

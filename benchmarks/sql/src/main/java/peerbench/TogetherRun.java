@@ -7,14 +7,17 @@ import java.util.List;
 
 /**
  * Starts and warms up all banks (the databases under test) once, keeps them running, and measures one at a time. Every
- * bank runs a step (one workload and client count) before any bank runs the next step, so the two measurements of a
- * ratio are only seconds apart.
+ * bank runs a step (one workload and client count) before any bank runs the next step, so measurements that are
+ * compared with each other are taken only seconds apart.
  */
 final class TogetherRun {
     /** The maximum warm-up time of a bank whose servers need no JIT compilation. */
     private static final double DRIVER_WARM_UP_SECONDS = 15;
 
-    /** The part of the warm-up time that is divided among all steps. The first step gets the rest. */
+    /**
+     * The fraction of the warm-up time that is divided equally among all steps. The remaining time is spent on the
+     * first step.
+     */
     private static final double SHARED_WARM_UP = 0.4;
 
     private record Running(Variant variant, Path folder, Bank bank, Transfers transfers) {}

@@ -58,7 +58,7 @@ final class Transfers {
         }
     }
 
-    /** Runs the clients on spread accounts. */
+    /** Runs the clients with {@link Workload#SPREAD}, which picks both accounts at random. */
     Answers run(int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
         return run(Workload.SPREAD, clients, warmUpSeconds, measuredSeconds);
     }
@@ -78,7 +78,8 @@ final class Transfers {
             Usage before = Usage.now();
             phase = Phase.MEASURED;
             letRun(ended, measuredSeconds);
-            // Sampling takes time. Each phase begins when a sample ends, so transfers and usage cover equal periods.
+            // Sampling the resource usage takes time. Each phase begins when a sample ends, so the transfers and the
+            // usage are measured over periods of equal length.
             all.usage = Usage.now().since(before);
             phase = Phase.OVER;
             for (int i = 0; i < clients; i++) {

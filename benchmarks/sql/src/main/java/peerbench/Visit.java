@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Represents one round of the benchmark on one running {@link Bank}. It measures the steps and builds a result row for
- * each step.
+ * Represents one round of the benchmark on one running {@link Bank}. It measures each step (one workload and number of
+ * clients) and builds a result row for the step.
  */
 final class Visit {
     static final int ACCOUNTS = 1_000;

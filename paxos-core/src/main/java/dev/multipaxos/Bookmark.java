@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * that it came from.
  *
  * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. If it is
- * used with another group, or with a later group of the same name, its slot becomes unknown. Reads with the bookmark
- * are then linearizable: they are still correct, but need a majority of the replicas. To avoid that cost, keep one
- * bookmark for each user and group.
+ * used with another group, or with a later group of the same name, the recorded slot is meaningless there, and the
+ * bookmark marks its slot as unknown. Reads with the bookmark are then linearizable: they are still correct, but need a
+ * majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
  *
  * <p>This class is thread-safe.
  */
@@ -30,7 +30,10 @@ public final class Bookmark {
     private final AtomicLong slot;
     private final AtomicInteger group;
 
-    /** If {@link #inGroup} created this bookmark as a view, the original bookmark, which advances with the view. */
+    /**
+     * The original bookmark, if {@link #inGroup} created this bookmark as a view of it; otherwise null. Advancing the
+     * view also advances the original.
+     */
     private final @Nullable Bookmark viewed;
 
     /** Creates a bookmark that has observed no slot. */
@@ -61,9 +64,9 @@ public final class Bookmark {
     }
 
     /**
-     * Recreates a bookmark from another process.
+     * Recreates a bookmark from the text that {@link #token} returned in another process.
      *
-     * @param token the value that {@link #token} returned in that process
+     * @param token the value that {@link #token} returned in the other process
      * @return a new bookmark
      * @throws IllegalArgumentException if the text is not a token
      */

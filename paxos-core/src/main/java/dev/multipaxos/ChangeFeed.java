@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * Delivers the commands that a group has executed, in order and without the duplicates that retries leave in the log.
  * The consumer pulls pages, so a slow consumer never delays commands. See {@code docs/guide/change-feed.md}.
  *
- * <p>All methods are thread-safe, and none blocks. Futures complete on threads that may block. They fail with a {@link
- * ChangeFeedException} or with a {@link PaxosException}. Every call is safe to retry.
+ * <p>All methods are thread-safe, and none blocks. A callback that is chained to a returned future is allowed to block.
+ * The futures fail with a {@link ChangeFeedException} or with a {@link PaxosException}. Every call is safe to retry.
  *
  * @param <C> the type of commands
  */
 public final class ChangeFeed<C> {
-    /** The amount of log that a cursor keeps by default: 1 GiB. */
+    /** The amount of log that the members keep for a {@link Cursor} by default: 1 GiB. */
     public static final long RETAINED_BYTES = GroupMetadata.RETAINED_BYTES;
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
@@ -75,13 +75,15 @@ public final class ChangeFeed<C> {
     public record Page<C>(List<Change<C>> changes, Position next) {}
 
     /**
-     * A named position that the group replicates. The members keep their journals from that position on.
+     * A consumer's position, which is stored under a name in the group's replicated state. The members keep their
+     * journals from that position on.
      *
      * @param name the name
      * @param id distinguishes the cursor from a deleted one with the same name
      * @param position the position from which the consumer resumes
-     * @param retainedBytesMax the maximum amount of log that the cursor keeps
-     * @param isOverLimit whether more log than that follows the position, so that the cursor no longer keeps it
+     * @param retainedBytesMax the maximum amount of log that the members keep for this cursor
+     * @param isOverLimit whether the log after the position exceeds {@code retainedBytesMax}. If so, the members no
+     *     longer keep the log for this cursor
      */
     public record Cursor(String name, long id, Position position, long retainedBytesMax, boolean isOverLimit) {}
 
@@ -117,7 +119,8 @@ public final class ChangeFeed<C> {
     private final Carrier carrier;
     private final Codec<C> codec;
     private final Duration deadline;
-    private final long retainedBytes; // 0 keeps a cursor's present limit
+    // If this is 0, an existing cursor keeps its limit.
+    private final long retainedBytes;
 
     private ChangeFeed(Carrier carrier, Codec<C> codec, Duration deadline, long retainedBytes) {
         this.carrier = carrier;
@@ -140,8 +143,8 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Sets the limit that {@link #openCursor} and {@link #subscribe} give to a cursor. Without this call, an existing
-     * cursor keeps its limit.
+     * Sets how much log the members keep for a cursor that {@link #openCursor} or {@link #subscribe} opens. Without
+     * this call, an existing cursor keeps its limit.
      *
      * @param bytes the amount of log that each member keeps for the cursor, at least 64 KiB
      * @return a feed with that limit
@@ -154,8 +157,9 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Opens a cursor, and passes all changes after it to a handler on a new daemon thread. The cursor is committed
-     * about once a second, so a later subscription may receive some changes again. Failed requests are retried.
+     * Opens a cursor, and passes all changes after it to a handler on a new daemon thread. The subscription saves its
+     * progress with {@link #commit} only about once a second, so a later subscription may receive some changes again.
+     * Failed requests are retried.
      *
      * @param cursor the name of the cursor; see {@link #openCursor}
      * @param handler processes the changes
@@ -216,8 +220,8 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Returns the cursor with a name, and first creates it at the end of the log if necessary. A group can have 64
-     * cursors.
+     * Returns the cursor with the given name. If there is no such cursor, this method creates it at the end of the log.
+     * A group can have up to 64 cursors.
      *
      * @param name a case-sensitive name of up to 128 bytes
      * @return the cursor
@@ -236,7 +240,8 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Moves a cursor forward, which releases the log before it. A cursor never moves back.
+     * Moves a cursor forward, so that the members may delete the log before its new position. A cursor never moves
+     * back.
      *
      * @param cursor the cursor
      * @param next the position from which the consumer will resume, usually {@link Page#next}
@@ -255,7 +260,7 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Deletes a cursor, which releases the log that it keeps.
+     * Deletes a cursor, so that the members no longer keep any log for it.
      *
      * @param name the name of the cursor
      * @return whether the cursor existed

@@ -29,7 +29,7 @@ public interface CheckpointStateMachine<C, R> extends ManagedStateMachine<C, R> 
 
     /**
      * Creates a checkpoint of the last executed slot, and makes that slot durable in the store. Commands wait while
-     * this method runs, so the node shortens it by calling {@link #requestFlush} first.
+     * this method runs, so the node calls {@link #requestFlush} first to shorten that wait.
      *
      * @param target the directory to create. It may have subdirectories. Its files must not change afterwards, so link
      *     the immutable files and copy the others
@@ -64,7 +64,8 @@ public interface CheckpointStateMachine<C, R> extends ManagedStateMachine<C, R> 
      * durable when the method returns.
      *
      * @param slot the last slot that the checkpoint includes
-     * @param entries all of the library's entries. They replace the sender's entries in the checkpoint
+     * @param entries all key-value pairs that the library keeps in the store (see {@link DurableStateMachine}). The
+     *     checkpoint contains the sender's entries, which these entries must replace
      * @param checkpoint the verified and fsynced files. Move the directory or its files into the store; the library
      *     deletes what remains
      * @throws IOException if the store fails; the member stops, and its next start uses the previous contents

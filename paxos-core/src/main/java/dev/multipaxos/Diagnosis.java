@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the health of a node or a host from its status. The health consists of the current problems and advice for
- * the operator. A host gets the checks of a node, which read its {@link HostStatus#catalog}, and those of {@link
- * HostDiagnosis}.
+ * the operator. For a host, the checks of a node are run on {@link HostStatus#catalog}, and {@link HostDiagnosis} adds
+ * further checks.
  */
 final class Diagnosis {
 

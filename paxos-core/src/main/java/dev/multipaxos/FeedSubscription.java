@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Implements {@link ChangeFeed#subscribe}. One thread reads, calls the handler and commits.
+ * Implements {@link ChangeFeed#subscribe}. One thread reads the changes, passes them to the handler, and commits
+ * (saves) the cursor's new position.
  *
  * @param <C> the type of commands
  */
@@ -25,7 +26,10 @@ final class FeedSubscription<C> implements Watch {
     private static final long RETRY_MILLIS_MIN = 100;
     private static final long RETRY_MILLIS_MAX = 10_000;
 
-    /** Slots without changes are committed only in bulk, because each commit adds such a slot. */
+    /**
+     * If the slots since the last commit contain no changes, the cursor is committed only after this many slots. Each
+     * commit itself adds such a slot to the log, so committing after every slot would never end.
+     */
     private static final int EMPTY_SLOTS_MAX = 256;
 
     private final ChangeFeed<C> feed;
@@ -118,7 +122,8 @@ final class FeedSubscription<C> implements Watch {
         LOG.warn(
                 "the subscription of cursor " + PeerText.quoted(name) + " retries in " + millis + " ms, because " + why,
                 cause);
-        Thread.interrupted(); // The handler may have left the flag set.
+        // The handler may have left the interrupt flag set.
+        Thread.interrupted();
         boolean unused = closed.await(millis, TimeUnit.MILLISECONDS);
     }
 

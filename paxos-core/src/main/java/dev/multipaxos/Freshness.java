@@ -88,8 +88,8 @@ public final class Freshness {
      * applications do not need it.
      *
      * <p>A bookmark's slot is sufficient only if it came from the same group. Otherwise the read must be confirmed by a
-     * majority. The replica's group may have been removed, and the user may already have seen a new group with the same
-     * name.
+     * majority. The reason is that this replica may belong to a group that has been removed, while the user has already
+     * seen a new group with the same name.
      *
      * @param id the group's id
      * @return the requirement that the group's replica must meet

@@ -33,9 +33,9 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
          * Creates a state machine.
          *
          * @param group the name of its group
-         * @param store identifies the state machine's store on this host. The value is stable across restarts, and
-         *     changes when the group is recreated or moves back to this host. {@link HostListener#groupLeft} reports
-         *     when the store can be deleted
+         * @param store identifies the state machine's store (its own database) on this host. The value is stable across
+         *     restarts, and changes when the group is recreated or moves back to this host.
+         *     {@link HostListener#groupLeft} reports when the store can be deleted
          * @return the state machine
          */
         S make(String group, int store);
@@ -108,9 +108,10 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Declares that this type has formats that only hosts of a certain feature level can read. Once all hosts support
-     * the level, {@link PaxosHost#featureLevel} rises to it, and hosts of earlier versions are refused. This method is
-     * for modules that are released with the library. Applications use {@link PaxosHost.Builder#version} instead.
+     * Declares that groups of this type write data that only hosts of a certain feature level can read. A feature level
+     * is a number that identifies the features of a library version. Once all hosts support the level,
+     * {@link PaxosHost#featureLevel} rises to it, and hosts of earlier versions are refused. This method is for modules
+     * that are released with the library. Applications use {@link PaxosHost.Builder#version} instead.
      *
      * @param level the library's feature level
      * @return a type that differs from this one only in its level

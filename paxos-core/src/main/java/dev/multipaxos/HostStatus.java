@@ -28,9 +28,10 @@ import org.jspecify.annotations.Nullable;
  * @param failure the error that stopped the host, or null if it has not failed
  * @param security the status of the host's certificates and storage encryption keys; {@link SecurityStatus#problems}
  *     returns the related warnings
- * @param catalog the status of this host as a member of the catalog. The host has one journal, one request budget and
- *     one connection to each peer, so the parts {@code storage()}, {@code load()}, {@code peers()} and {@code
- *     security()} describe the whole host. Only {@code load().sessions()} and the other parts describe the catalog
+ * @param catalog the status of this host as a member of the catalog. All groups of a host share one journal, one limit
+ *     on pending requests and one connection to each peer. The parts {@code storage()}, {@code load()}, {@code peers()}
+ *     and {@code security()} therefore describe the whole host, with the exception of {@code load().sessions()}. That
+ *     value and the remaining parts describe only the catalog
  * @param backlog the work that the state machines of all groups have yet to do
  * @param affected one entry for each kind of problem that groups on this host have
  * @param replicaSets the groups on this host, counted by the set of hosts that runs them
@@ -67,7 +68,8 @@ public record HostStatus(
      *
      * @param slots the number of such slots, in all groups together
      * @param bytes the size of the commands that have arrived and are waiting for their state machines
-     * @param longest how long the slowest group has been working on slots that it knew to be chosen, in whole seconds
+     * @param longest the lag of the slowest group, in whole seconds. A group's lag is the time that the group takes to
+     *     apply a slot that it already knows to be chosen
      */
     public record Backlog(long slots, long bytes, Duration longest) {
         /** The backlog of a host whose groups have applied all chosen slots. */
@@ -252,7 +254,7 @@ public record HostStatus(
                 placementProblems);
     }
 
-    /** {@return the status of a host that has not found its cluster} */
+    /** {@return the status of a host that has not bootstrapped or joined its cluster yet} */
     static HostStatus waiting(NodeStatus node) {
         return new HostStatus(
                 0,

@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Computes a {@link StopSafety} for hosts. {@link StopSafetyRule} checks the catalog, and this class the groups. */
+/**
+ * Computes a {@link StopSafety} for hosts. {@link StopSafetyRule} checks the catalog (the group that lists all other
+ * groups), and this class checks the other groups.
+ */
 final class HostStopSafetyRule {
 
     private final Map<Integer, HostStatus> responses = new TreeMap<>();

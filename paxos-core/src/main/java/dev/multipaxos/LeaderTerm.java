@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
  * One uninterrupted period in which this member leads; see {@link LocalGroup#whileLeading}. Thread-safe.
  *
  * <p>The {@code propose} methods submit a command only during this term. The command is never forwarded or resent to a
- * later leader. When the term is over, a call fails with {@link PaxosException.NotExecuted}, or with {@link
- * PaxosException.OutcomeUnknown} if its command is already in a slot, from which a later leader may recover it.
+ * later leader. When the term is over, a call fails with {@link PaxosException.NotExecuted}. If the call's command is
+ * already in a log slot, the call fails with {@link PaxosException.OutcomeUnknown} instead, because a later leader may
+ * still commit that command.
  *
  * @param <C> the type of commands
  * @param <R> the type of results
@@ -21,13 +22,14 @@ public interface LeaderTerm<C, R> extends GroupHandle<C, R> {
 
     /**
      * {@return whether the term continues, as far as this member knows} A paused or isolated member may already have a
-     * successor, so protect external resources with the {@link #token}.
+     * successor, so an external resource should reject requests whose {@link #token} is lower than one that it has
+     * already seen.
      */
     boolean isActive();
 
     /**
      * {@return a future that completes normally when the term ends} A term ends when this member loses the leadership
-     * or stops, and when the registration is closed.
+     * or stops, and when the {@link Watch} that {@link LocalGroup#whileLeading} returned is closed.
      */
     CompletableFuture<Void> ended();
 }

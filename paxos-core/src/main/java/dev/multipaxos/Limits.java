@@ -29,16 +29,17 @@ import java.util.List;
  *     the last requests of a burst then wait longer
  * @param memoryBytes the maximum total payload that a node holds, in bytes. At most three quarters of the heap, default
  *     256 MiB (see {@link #defaults}). This memory is divided among {@link #pendingBytes}, {@link #arrivingBytes},
- *     {@link #inFlightBytes}, {@link #retainedBytes} and the cached results of sessions. With a higher limit, the node
- *     absorbs longer bursts and serves lagging members from memory for longer. With a lower limit, the node rejects
- *     requests and drops frames sooner
+ *     {@link #inFlightBytes}, {@link #retainedBytes} and the results that client sessions cache for retried commands.
+ *     With a higher limit, the node absorbs longer bursts and serves lagging members from memory for longer. With a
+ *     lower limit, the node rejects requests and drops frames sooner
  */
 public record Limits(
         int alpha, int ring, int batchBytes, int valueBytes, int frameBytes, int pendingCalls, long memoryBytes) {
 
     /**
-     * The maximum distance, in sequence numbers, between a session's newest command and that session's oldest pending
-     * command. The limit affects the replicated state and must be the same on every member, so it is not configurable.
+     * The maximum distance between a client session's newest command and its oldest pending command. A session numbers
+     * its commands consecutively, and the distance is the difference between those numbers. The limit affects the
+     * replicated state and must be the same on every member, so it is not configurable.
      */
     public static final int SESSION_WINDOW = 4_096;
 
@@ -196,7 +197,7 @@ public record Limits(
         return parts(2);
     }
 
-    /** {@return the maximum bytes that a leader has proposed and that are not yet chosen} */
+    /** {@return the maximum total size of the values that a leader has proposed and that are not yet chosen} */
     public long inFlightBytes() {
         return parts(1);
     }

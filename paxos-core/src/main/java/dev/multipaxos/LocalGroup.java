@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 
 /**
  * Calls a group through its replica in this process. {@link PaxosNode} implements this interface for a standalone
- * cluster, and {@link PaxosGroup} implements it for a group of a {@link PaxosHost}. In the methods of this interface,
- * the id of a member of such a group is the id of its host.
+ * cluster, and {@link PaxosGroup} implements it for a group of a {@link PaxosHost}. For a group of a host, the methods
+ * of this interface identify each member by the id of its host.
  *
  * @param <C> the type of commands
  * @param <R> the type of results

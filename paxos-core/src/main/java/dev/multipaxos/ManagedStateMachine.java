@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 public interface ManagedStateMachine<C, R> extends DurableStateMachine<C, R>, AutoCloseable {
 
     /**
-     * Starts to make all executed slots durable. The node calls this method before it trims the journal, so a store
-     * that flushes lazily does not make the journal grow. The method runs on the apply thread and should not block.
+     * Starts to make all executed slots durable. The node calls this method before it trims the journal (write-ahead
+     * log). The node must keep every slot that is not yet durable in the store, so without this call, a store that
+     * flushes lazily would make the journal grow. The method runs on the apply thread and should not block.
      *
      * @return a future that completes, on any thread, once {@link #durableSlot} has reached the last slot that was
      *     executed before this call. If the future fails, the member stops. The default is a completed future, which

@@ -77,7 +77,7 @@ record MemberIdentityConfig(
         return problem.isEmpty() ? List.of() : List.of("bind: " + problem);
     }
 
-    /** {@return the settings for {@code cluster(…)}} */
+    /** {@return the join settings for the arguments of the builder's {@code cluster(…)} method} */
     static JoinConfig automatic(String name, List<String> addresses, String ownAddress) {
         try {
             Names.check("cluster", name.strip(), CLUSTER_NAME_BYTES_MAX);
@@ -93,7 +93,10 @@ record MemberIdentityConfig(
                 name.strip());
     }
 
-    /** {@return the settings with the zone of {@code zone(…)}, which may be empty} */
+    /**
+     * {@return the join settings with the zone that was passed to the builder's {@code zone(…)} method} An empty zone
+     * leaves the settings unchanged.
+     */
     static @Nullable JoinConfig inZone(@Nullable JoinConfig config, String zone) {
         if (config == null && !zone.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(

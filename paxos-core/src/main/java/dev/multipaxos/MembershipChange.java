@@ -14,7 +14,10 @@ public interface MembershipChange {
         CATCHING_UP,
         /** The change has been proposed for the log, or is already in the log, and can no longer be cancelled. */
         PROPOSED,
-        /** The new membership is in effect, but the removed members are still needed. */
+        /**
+         * The new membership is in effect, but the removed members are still needed, because the new members may not
+         * have all earlier slots yet.
+         */
         GOVERNS,
         /** The change is complete. The removed members can be shut down and their directories deleted. */
         SETTLED

@@ -21,7 +21,10 @@ public final class NodeHealth {
          * NodeStatus.Members#awaitedFounders}.
          */
         AWAITS_FOUNDERS(true),
-        /** The node knows no leader. A host has this problem if it knows no leader of the catalog or of any group. */
+        /**
+         * The node knows no leader. A host has this problem if it knows neither the leader of the catalog (the group
+         * that lists all other groups) nor the leader of any other group.
+         */
         NO_LEADER(true),
         /** The disk is full, so the node accepts no commands. */
         DISK_FULL(true),
@@ -80,7 +83,7 @@ public final class NodeHealth {
          * does not run them.
          */
         GROUPS_UNREACHABLE(false),
-        /** Some replicas on this host wait for the data of a restore into the running cluster. */
+        /** Some replicas on this host are being restored from a backup, and are waiting for the backup's data. */
         GROUPS_AWAITING_RESTORE(false),
         /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
         UNSAFE_PLACEMENT(false),

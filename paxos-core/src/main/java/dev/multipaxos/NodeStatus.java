@@ -45,8 +45,8 @@ public final class NodeStatus extends NodeStatusProperties {
         long knownUpTo();
 
         /**
-         * {@return the last slot that the state machine has applied} A slot counts as applied as soon as this node has
-         * returned the result of any command in that slot.
+         * {@return the last slot that the state machine has applied} A slot can contain several commands, and counts as
+         * applied as soon as this node has returned the result of any of them.
          */
         long executedSlot();
 

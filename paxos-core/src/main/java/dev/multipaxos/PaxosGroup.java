@@ -284,9 +284,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * there fail with {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
-     * @param to a host that does not run the group, a host that the group is still leaving, or the same host as {@code
-     *     from}. If the two hosts are the same, that host immediately deletes its replica and fetches a new copy from
-     *     the group's other hosts. Those hosts must be running and must form a majority of the group
+     * @param to the host that receives the replica. It can be a host that does not run the group, a host that the group
+     *     is still leaving, or the same host as {@code from}. If {@code to} equals {@code from}, that host immediately
+     *     deletes its replica and fetches a new copy from the group's other hosts. Those hosts must be running and must
+     *     form a majority of the group
      * @return a future that completes when the old host is no longer needed. If the move is rejected or cancelled, the
      *     future fails with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more
      *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues

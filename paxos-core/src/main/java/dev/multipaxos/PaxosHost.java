@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * lists the groups and the hosts that run them. A group's commands do not pass through the catalog. See {@code
  * docs/guide/groups.md}.
  *
- * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. The returned futures complete on
- * threads on which callbacks are allowed to block.
+ * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. A callback that is chained to a
+ * returned future is allowed to block.
  *
  * <p><b>Failures.</b> A change to the catalog, such as creating a group, needs a majority of all hosts. It is safe to
  * retry the change after any outcome. An invalid change fails with {@link PaxosException.NotExecuted}. A change can
@@ -174,7 +174,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Moves groups until all reachable hosts run about the same number of groups. Use this method, for example, after
-     * adding a host. Groups also get the replicas that they lack, and their replicas stay in different zones.
+     * adding a host. This method also adds replicas to groups that have too few, and keeps the replicas of each group
+     * in different zones.
      *
      * @return a future that completes once no group is moving. Its value is the number of moves. The future fails in
      *     the same way as the future of {@link #retire}
@@ -195,9 +196,10 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Lists the store numbers (see {@link GroupType.Factory}) of all groups on this host, including stopped groups. A
-     * store that existed before this call and is not listed is an orphan, which can be deleted once it is closed. With
-     * a {@link StoreFactory}, the host deletes orphans itself.
+     * Lists the stores of all groups on this host, including stopped groups. A store is the database of a group's state
+     * machine, and is identified by the number that was passed to {@link GroupType.Factory}. A store that existed
+     * before this call and is not listed is an orphan: it belongs to no group, and can be deleted once it is closed.
+     * With a {@link StoreFactory}, the host deletes orphans itself.
      *
      * @return the numbers. The future fails with {@link PaxosException.Unavailable} if no majority of the hosts
      *     confirms that the list is up to date
@@ -228,8 +230,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Returns the status of this host's replica of a group, with the same parts as the status of a node. An idle group
-     * is not woken. The ids in the status are member ids: the id of the member's host, plus 10,000 for each move of the
-     * group up to the one that created the member.
+     * is not woken. The ids in the status are member ids, not host ids. An initial replica has the id of its host. A
+     * replica that the group's n-th move created has the id of its host plus n × 10,000.
      *
      * @param name the name of the group
      * @return the status; null if this host has no replica of the group, or the replica is opening or has stopped
@@ -327,7 +329,8 @@ public final class PaxosHost implements AutoCloseable {
      * Waits until this host has an id. Only a host that was started with {@link Builder#cluster} on an empty directory
      * has none at first; its status then reports the id 0.
      *
-     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped}
+     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped} if the host stops
+     *     before it has an id
      */
     public CompletableFuture<Integer> assignedId() {
         return runtime.await(started -> started.catalogNode().identity().node());
@@ -339,8 +342,9 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * {@return the library's feature level that all current and future hosts are known to support} The level is 0 while
-     * this host is joining. See {@link GroupType#withFeatureLevel}.
+     * {@return the library's feature level that all current and future hosts are known to support} A feature level is a
+     * number that identifies the features of a library version. The level is 0 while this host is joining. See
+     * {@link GroupType#withFeatureLevel}.
      */
     public int featureLevel() {
         HostRuntime running = runtime.get();
@@ -364,8 +368,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Configures a host. {@link #storage}, {@link #transport}, one of {@link #cluster}, {@link #member} and {@link
-     * #join}, and either {@link #types} or {@link #witness} are required.
+     * Configures a host. {@link #storage} and {@link #transport} are required. So is one of {@link #cluster},
+     * {@link #member} and {@link #join}, and so is either {@link #types} or {@link #witness}.
      */
     public static final class Builder {
 
@@ -392,9 +396,10 @@ public final class PaxosHost implements AutoCloseable {
          * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
          *
          * <p>With an empty data directory, the host joins the running cluster, and replaces any member that had its
-         * address. It bootstraps a new cluster only if every listed address confirms that its directory is empty too.
-         * Otherwise it waits. {@link #start} returns without waiting; the health then has the problem {@link
-         * NodeHealth.Reason#JOINING}, and calls wait until their deadline.
+         * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty
+         * too. If it can neither join nor bootstrap, the host waits in the background, and {@link #start} still
+         * returns. Meanwhile, the host's health reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait
+         * until their deadline.
          *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
@@ -473,8 +478,8 @@ public final class PaxosHost implements AutoCloseable {
         /**
          * Makes this host a witness. A witness votes in its groups and keeps their logs, but runs no state machines and
          * leads no group. It takes groups of any type, and needs no {@link #types}. Fewer than half of a group's
-         * replicas are placed on witnesses. A host that has full replicas cannot be restarted as a witness. See {@code
-         * docs/guide/witnesses.md}.
+         * replicas are placed on witnesses. A host that already has replicas with state machines cannot be restarted as
+         * a witness. See {@code docs/guide/witnesses.md}.
          *
          * @return this builder
          */

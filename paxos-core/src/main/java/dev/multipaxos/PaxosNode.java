@@ -106,7 +106,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
     /**
      * Proposes a command. Any member accepts commands. The node resends the command when necessary, but the command is
-     * applied at most once. Concurrent commands may be applied in any order, except by an {@link OrderedStateMachine}.
+     * applied at most once. Concurrent commands may be applied in any order, unless the state machine is an
+     * {@link OrderedStateMachine}.
      *
      * @param command the command
      * @param deadline the timeout of the call
@@ -161,8 +162,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     }
 
     /**
-     * Reads the state with the default timeout, {@link Timing#callDeadline}. A {@link #reader} also passes the state
-     * machine to the query.
+     * Reads the state with the default timeout, {@link Timing#callDeadline}. To receive the state machine as the
+     * argument of the query, use a {@link #reader} instead.
      *
      * @param consistency the required consistency
      * @param query runs on the apply thread between two commands, and must not modify the state
@@ -192,8 +193,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     }
 
     /**
-     * Reads the state with the default timeout, {@link Timing#callDeadline}. A {@link #reader} also passes the state
-     * machine to the query.
+     * Reads the state with the default timeout, {@link Timing#callDeadline}. To receive the state machine as the
+     * argument of the query, use a {@link #reader} instead.
      *
      * @param freshness the required freshness
      * @param query runs on the apply thread between two commands, and must not modify the state
@@ -330,7 +331,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * Waits until this node has an id. Only a node that was started with {@link Builder#cluster} on an empty directory
      * has none at first; its status then reports the id 0.
      *
-     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped}
+     * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped} if the node stops
+     *     before it has an id
      */
     public CompletableFuture<Integer> assignedId() {
         return runtime.await(started -> started.group().identity().node());
@@ -402,9 +404,10 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
          *
          * <p>With an empty data directory, the node joins the running cluster, and replaces any member that had its
-         * address. It bootstraps a new cluster only if every listed address confirms that its directory is empty too.
-         * Otherwise it waits. {@link #start} returns without waiting; the health then has the problem {@link
-         * NodeHealth.Reason#JOINING}, and calls wait until their deadline.
+         * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty
+         * too. If it can neither join nor bootstrap, the node waits in the background, and {@link #start} still
+         * returns. Meanwhile, the node's health reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait
+         * until their deadline.
          *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
@@ -558,9 +561,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
         /**
          * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
-         * the leader once it has been connected, been up to date and had free disk space for a period of eight election
-         * timeouts ({@link Timing#electionTimeout}). Until then, and whenever that member is unavailable, another
-         * member leads. No request fails because of the leadership transfer.
+         * the leader once it has been healthy for eight election timeouts ({@link Timing#electionTimeout}). Healthy
+         * means that the member is connected, is up to date and has free disk space. Until then, and whenever that
+         * member is unavailable, another member leads. No request fails because of the leadership transfer.
          *
          * @param priority any number. For example, give a higher priority to a member that is close to most clients
          * @return this builder

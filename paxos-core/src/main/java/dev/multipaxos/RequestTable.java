@@ -28,11 +28,17 @@ public final class RequestTable<R> {
         EXECUTED,
         /** The request was not executed and never will be. */
         CANCELLED,
-        /** The id is older than the retention. The request may have been executed, but will not be from now on. */
+        /**
+         * The id is older than the table's retention period. The request may already have been executed, but no further
+         * attempt will execute it.
+         */
         EXPIRED,
         /** The table is full. The request has not been executed, but a later attempt may execute it. */
         TABLE_FULL,
-        /** Like {@link #TABLE_FULL}, but the reason is that the id is more than the retention ahead of log time. */
+        /**
+         * The id's creation time is ahead of the log time by more than the table's retention period. The request has
+         * not been executed, but a later attempt may execute it.
+         */
         CLOCK_AHEAD
     }
 
@@ -86,7 +92,8 @@ public final class RequestTable<R> {
     public Outcome<R> executeOnce(StateMachine.Context at, RequestId id, Supplier<? extends @Nullable R> action) {
         return decide(at, id, () -> {
             R result = action.get();
-            // The copy keeps the table from retaining a batch of which the result is a slice.
+            // The encoded result may be a slice of a whole batch of commands. Copy it, so that the table does not keep
+            // that batch in memory.
             return new Outcome<>(
                     State.EXECUTED,
                     result == null ? null : Bytes.wrap(results.encode(result).toArray()));

@@ -9,17 +9,19 @@ import java.io.OutputStream;
  *
  * <p>A snapshot that holds resources should also implement {@link AutoCloseable}. The library then closes it exactly
  * once, whether or not it was written. A snapshot of a {@link DurableStateMachine} can instead release its resources in
- * a {@code finally} block in {@link #writeTo}. If such a snapshot is not {@code AutoCloseable} and is no longer needed,
- * the library still calls {@code writeTo}, with a stream that fails on the first write.
+ * a {@code finally} block in {@link #writeTo}. If such a snapshot is not {@code AutoCloseable}, the library calls
+ * {@code writeTo} even when it no longer needs the snapshot, so that the {@code finally} block runs. In that case, the
+ * library passes a stream that fails on the first write.
  */
 @FunctionalInterface
 public interface Snapshot {
 
     /**
-     * Writes the captured state. This method runs on a library thread other than the apply thread. Until the node
-     * restarts, it does not know whether {@code restore} can read all of the output. As a fallback until then, the node
-     * retains the journal that was written since the previous snapshot, up to the limit {@link
-     * Retention#unverifiedSnapshotLogBytes}.
+     * Writes the captured state. This method runs on a library thread, but not on the thread that applies commands. A
+     * bug in this method or in {@link StateMachine#restore} could make the snapshot unreadable, and the node finds that
+     * out only when it restarts and restores the snapshot. Until then, the node keeps a fallback: the previous snapshot
+     * and the journal (write-ahead log) that was written since. {@link Retention#unverifiedSnapshotLogBytes} limits the
+     * size of that extra journal.
      *
      * @param out the destination, which does not need to be closed or buffered. If you wrap {@code out} in another
      *     stream, such as a {@link java.io.BufferedOutputStream}, flush that stream before returning

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateReader<S> {
 
-    /** The replica that a reader reads. Queries receive the outermost state machine. */
+    /**
+     * The replica that a reader reads. If the state machine is wrapped ({@link StateMachineWrapper}), queries receive
+     * the outermost wrapper.
+     */
     interface Source {
         <T> CompletableFuture<T> read(
                 Freshness freshness, BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query, Duration deadline);

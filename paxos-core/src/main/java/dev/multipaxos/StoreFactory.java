@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * A factory for {@link GroupType#stored} whose stores the host deletes. The host deletes a store after its group has
- * left and its {@link ManagedStateMachine} is closed. After a restart, it also deletes the stores that a crash has left
- * without a group.
+ * A factory for {@link GroupType#stored} that also lets the host delete unused stores. A store is the database of one
+ * group's state machine. The host deletes a store after its group has left the host and its {@link ManagedStateMachine}
+ * is closed. After a restart, it also deletes the stores that a crash has left without a group.
  *
  * @param <S> the type of the state machine
  */
@@ -15,8 +15,8 @@ public interface StoreFactory<S> extends GroupType.Factory<S> {
     /**
      * Lists the existing stores. The host calls this method when it starts, before it creates any state machine.
      *
-     * @param storageId identifies the host's data directory. Record the id with the stores, and refuse any other id:
-     *     to a host with a wrong or empty data directory, every store looks like an orphan
+     * @param storageId identifies the host's data directory. Record the id with the stores, and refuse any other id: to
+     *     a host with a wrong or empty data directory, every store looks unused, and the host would delete it
      * @return the numbers of the stores
      * @throws IOException if the stores cannot be listed or belong to another directory; the host does not start
      */

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that a state machine's own store has failed on this member, for example because its disk is full or a file is
- * corrupt. Unlike other exceptions from a state machine, this one does not blame the command or query. The member stops
- * with the exception's message, and clients retry on another member.
+ * corrupt. Unlike other exceptions from a state machine, this one means that the command or query is not at fault. The
+ * member stops with the exception's message, and clients retry on another member.
  */
 public final class StoreFailedException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -22,7 +22,7 @@ public final class StoreFailedException extends RuntimeException {
     }
 
     /**
-     * Finds a store's failure that other code has wrapped.
+     * Finds a {@code StoreFailedException} that other code has wrapped in another exception.
      *
      * @param thrown any exception
      * @return the first {@code StoreFailedException} in the chain of causes; {@code thrown} if there is none

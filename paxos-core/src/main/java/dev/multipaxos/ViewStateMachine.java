@@ -3,8 +3,9 @@ package dev.multipaxos;
 import dev.multipaxos.runtime.store.Resources;
 
 /**
- * A state machine that hands out immutable views of its state, so that slow reads do not delay commands. The queries
- * and watches of clients, and {@link StateReader#readView}, then run on query threads, at every consistency level.
+ * A state machine that hands out immutable views of its state, so that slow reads do not delay commands. The library
+ * runs clients' queries, clients' watches and {@link StateReader#readView} on separate query threads, instead of on the
+ * thread that applies commands. It does so at every consistency level.
  *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results

@@ -17,7 +17,10 @@ import java.util.List;
  */
 final class Acceptor {
 
-    /** While notifications are deferred, the chosen prefix is recorded when it has grown by this number of slots. */
+    /**
+     * While commit notifications are deferred ({@link Input.Defer}), the end of the chosen prefix is written to the
+     * journal only after it has advanced by this number of slots.
+     */
     private static final int DEFERRED_SLOTS = 8;
 
     private final Parameters parameters;
@@ -61,8 +64,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // The ranges of lost slots since the last chunk. No chunk covers them, so the next chunk lists them as
-                // unknown.
+                // The ranges of slots that the disk has lost and that follow the last chunk of the response. No chunk
+                // covers these slots, so the next chunk lists them as unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
@@ -164,7 +167,8 @@ final class Acceptor {
             return;
         }
         if (slot <= log.base() || isOtherwiseChosen(slot, message.value())) {
-            // The leader will fetch the chosen value and compare it with its own proposal.
+            // This slot is already chosen, so cast no vote. The response shows the leader how far this node knows the
+            // log to be chosen. The leader will fetch the chosen value and compare it with its own proposal.
             vote(ballot, SlotRanges.EMPTY, effects);
             return;
         }
@@ -221,7 +225,7 @@ final class Acceptor {
     /**
      * Sends the votes of this turn in one message. A leader sends its own votes to itself.
      *
-     * @param defers whether the record of the chosen prefix may lag by a few slots
+     * @param defers whether the journal record that marks the end of the chosen prefix may lag by a few slots
      */
     void endTurn(boolean defers, Effects effects) {
         if (votedAt.equals(Ballot.ZERO)) {

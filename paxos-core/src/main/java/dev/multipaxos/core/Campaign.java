@@ -131,10 +131,10 @@ final class Campaign {
     }
 
     /**
-     * Tells the other nodes how far the log is chosen, although this node may not campaign. A lagging member may not
-     * know that this node has become a member, and would then never ask it for a vote or for the missing slots. This
-     * method sends a pre-vote request, because that message carries the last chosen slot and changes no state of its
-     * receiver.
+     * Tells the other nodes how far the log is chosen, while this node is not allowed to campaign. A lagging member may
+     * not know that this node has become a member, and would then never ask it for a vote or for the missing slots.
+     * This method sends a pre-vote request, because that message carries the last chosen slot and changes no state of
+     * its receiver.
      */
     private void revealProgress(Effects effects) {
         PreVote progress = new PreVote(election.nextBallot(acceptor.promised()), learner.chosenUpTo());

@@ -10,7 +10,8 @@ import java.util.List;
  * requests from other nodes ({@code docs/internals/protocol.md} §6). Two ranges of slots may be missing, and they are
  * fetched independently. The first range follows the chosen prefix, which is the gapless run of slots that this node
  * knows to be chosen. The second range exists only while the state machine is being rebuilt. It consists of slots that
- * the disk has lost. These slots are at or below the log's base, so they are no longer in memory either.
+ * the disk has lost. These slots are at or below the log's base, the last slot that was evicted from memory, so they
+ * are not in memory either.
  */
 final class CatchUp {
 
@@ -138,8 +139,10 @@ final class CatchUp {
      * Returns the last slot that a member may have, as far as this node knows. This node itself is a source only for
      * lost slots, because its disk usually still has the slots after a lost range.
      *
-     * <p>For other members, their reports are used until a request goes unanswered. Reports are not conclusive: a
-     * member may since have lost a slot that it reported, and followers do not report to each other at all.
+     * <p>For another member, the result is the end of the chosen prefix that the member has reported. Once a request
+     * goes unanswered, every member is assumed to have the longest prefix that any member has reported. Reports are not
+     * conclusive: a member may since have lost a slot that it reported, and followers do not report to each other at
+     * all.
      */
     private long reach(Fetch fetch, int seat) {
         if (members.node(seat) == self) {

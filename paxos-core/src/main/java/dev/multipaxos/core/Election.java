@@ -39,7 +39,7 @@ final class Election {
      * @param mayLead whether this node may campaign
      * @param recentElectionTicks the ticks until recent elections are forgotten; T grows when there are many recent
      *     elections
-     * @param ownRound the round of this node's last election
+     * @param ownRound the ballot round of the last election that this node started
      * @param released the ballot of the leader that transferred leadership to this node, or {@link Ballot#ZERO} if this
      *     campaign is not a transfer
      */

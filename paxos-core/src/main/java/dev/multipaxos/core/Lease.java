@@ -20,7 +20,7 @@ final class Lease {
     /**
      * The complete state as an immutable value. Times are in nanoseconds on this node's clock.
      *
-     * @param now the time of the current turn
+     * @param now the time of the current turn (iteration of the event loop)
      * @param grantMax the maximum duration of a lease that this node may grant
      * @param grantedTo the ballot of the leader to which this node last granted a lease, or {@link Ballot#ZERO} if
      *     there is none

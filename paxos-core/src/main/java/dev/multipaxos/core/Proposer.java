@@ -22,8 +22,9 @@ final class Proposer {
      * @param ballot the ballot, or {@link Ballot#ZERO} when idle
      * @param recovery the acceptors' phase-1 responses, or null when idle
      * @param slotIn the next unused slot
-     * @param votes for each pending slot, the set of nodes that have voted, with one bit per seat (a node's local
-     *     index, see {@link Members}). The list runs from the first slot that is not chosen to the last slot in memory
+     * @param votes for each pending (not yet chosen) slot, the set of nodes that have voted, with one bit per seat (a
+     *     node's local index, see {@link Members}). The list runs from the first slot that is not chosen to the last
+     *     slot in memory
      * @param resendBelow the value of {@code slotIn} at the last retransmission. Only slots below it have waited long
      *     enough to be resent
      * @param announcedUpTo the highest watermark (commit index) that was sent to all members at this ballot
@@ -42,9 +43,9 @@ final class Proposer {
     }
 
     /**
-     * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes are enough to keep all of
-     * them busy. More data only lengthens the queues until they overflow. Further proposals therefore wait while this
-     * number of bytes is in flight, even if the memory limit would allow them.
+     * Data in flight (proposed but not yet chosen) occupies the queues of sockets, receivers and disks. A few megabytes
+     * are enough to keep all of them busy. More data only lengthens the queues until they overflow. Further proposals
+     * therefore wait while this number of bytes is in flight, even if the memory limit would allow them.
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 

@@ -20,8 +20,8 @@ import java.util.ListIterator;
 final class QuorumReads {
 
     /**
-     * The maximum number of rounds in flight. The limit is high so that, even on slow networks, reads rarely have to
-     * wait before their round can start.
+     * The maximum number of rounds in flight. A round is one query of the voters, which several reads share. The limit
+     * is high so that, even on slow networks, reads rarely have to wait before their round can start.
      */
     static final int ROUNDS_MAX = 16;
 
@@ -29,7 +29,7 @@ final class QuorumReads {
      * A round of requests in flight.
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
-     * @param reads the tokens of the reads that the round serves
+     * @param reads the tokens (identifiers from the caller) of the reads that the round serves
      * @param asked the voters that were queried. They are the voters of the slot that was next on this node when the
      *     round began
      * @param answered the members that have responded, with one bit per seat (a node's index in {@link Members})
@@ -112,8 +112,8 @@ final class QuorumReads {
     }
 
     /**
-     * Starts a round. The round begins at the last slot that was passed to the state machine, because that slot is
-     * chosen and the voters of the next slot are therefore known. Round numbers derive from read tokens, which do not
+     * Starts a round. The round queries the voters of the slot that follows the last slot passed to the state machine.
+     * All earlier slots are chosen, so those voters are known. Round numbers derive from read tokens, which do not
      * repeat across restarts.
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {

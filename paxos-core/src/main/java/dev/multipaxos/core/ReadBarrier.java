@@ -24,7 +24,7 @@ final class ReadBarrier {
      *
      * @param number the number of the round within this ballot
      * @param noted the end of the chosen prefix when the round began
-     * @param reads the tokens of the reads that the round serves
+     * @param reads the tokens (identifiers from the caller) of the reads that the round serves
      * @param voterSet the voters of the next slot at that time; only they can confirm that this node was still the
      *     leader
      */

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's part in a membership change ({@code docs/internals/membership.md} §3). The leader proposes a requested
- * change as soon as the new members can take over, and then fills slots until the change takes effect. Once the former
- * members are no longer needed, the leader records that fact in the log. This last step is called settling the change.
- * A new leader resumes where its predecessor stopped. Each instance is owned by a {@link Replica}.
+ * change as soon as the new members can take over, and then fills slots with no-ops until the change takes effect. Once
+ * the former members are no longer needed, the leader records that fact in the log. This last step is called settling
+ * the change. A new leader resumes where its predecessor stopped. Each instance is owned by a {@link Replica}.
  */
 final class Reconfiguration {
 

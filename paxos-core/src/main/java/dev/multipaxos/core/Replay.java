@@ -29,7 +29,8 @@ public final class Replay {
     private final TreeMap<Long, Entry> entries = new TreeMap<>(); // The entries above base.
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    // The end of the chosen prefix. If a value is missing, this is greater than the field "executed".
+    // The end of the chosen prefix. Execution stops at the first missing value, in which case this is greater than the
+    // field "executed".
     private long base;
     private long snapshotCovered; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
@@ -108,7 +109,8 @@ public final class Replay {
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedAfter) {
         promised = promised.max(promisedAfter);
-        forgetVotesUpTo(snapshotCovered); // In case the record of the snapshot's installation was lost.
+        // The lost records may include the record of a snapshot's installation, which would have dropped these votes.
+        forgetVotesUpTo(snapshotCovered);
         if (slotTo == 0) {
             return;
         }

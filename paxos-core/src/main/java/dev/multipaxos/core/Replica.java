@@ -47,7 +47,8 @@ public final class Replica {
     private final Campaign campaign;
     private final Message.Handler receiver = new Receiver();
 
-    private boolean defers; // See Input.Defer. This is a setting of the driver, so it is not part of state().
+    // See Input.Defer. This is a setting of the driver (the code that runs the replica), so it is not part of state().
+    private boolean defers;
 
     /**
      * Creates a replica from its durable state, without a storage id.
@@ -179,7 +180,7 @@ public final class Replica {
         return replica;
     }
 
-    /** {@return the complete state, as a value} Call it only between steps. */
+    /** {@return the complete state, as a value} Call it only between calls to {@link #step}. */
     public ReplicaState state() {
         SlotRanges chosen = SlotRanges.EMPTY;
         for (long slot = log.base() + 1; slot <= log.top(); slot++) {

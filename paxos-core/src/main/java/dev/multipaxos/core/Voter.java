@@ -6,8 +6,7 @@ package dev.multipaxos.core;
  *
  * @param node the node id, positive
  * @param storage the storage id; 0 for an initial member whose storage id is not yet in the log
- * @param zone the failure
- *     domain; empty if members are counted individually
+ * @param zone the failure domain, such as a site or a rack; empty if quorums count individual members
  */
 public record Voter(int node, long storage, String zone) {
 

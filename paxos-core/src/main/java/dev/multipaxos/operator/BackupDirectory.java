@@ -89,7 +89,7 @@ record BackupDirectory(Path place) {
         return last;
     }
 
-    /** {@return the result of checking the stored progress record, or null if the directory has none} */
+    /** {@return the result of checking the file {@code PROGRESS}, or null if the directory has none} */
     @Nullable
     FileCheck checkProgress(@Nullable BackupKeys keys) throws IOException {
         return Files.exists(progress()) ? FileCheck.ofProgress(progress(), keys) : null;

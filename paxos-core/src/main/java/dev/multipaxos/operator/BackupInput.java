@@ -73,7 +73,10 @@ final class BackupInput implements Closeable {
         }
     }
 
-    /** {@return the checksum that follows a part} */
+    /**
+     * {@return the checksum that is stored after a part} It also covers {@code before}, the checksum of the previous
+     * part.
+     */
     static int checksum(int before, Bytes part) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(2 * Integer.BYTES)

@@ -10,8 +10,8 @@ import java.util.List;
  * @param isStale whether the backup may lack commands that were acknowledged before it began
  * @param keyId the id of the encryption key; empty if the backup is not encrypted
  * @param groups the names of the groups in a backup of hosts; empty for nodes
- * @param staleGroups the names of the groups that no quorum confirmed
- * @param isConsistent whether all groups had the backed-up state at one moment
+ * @param staleGroups the names of the groups for which no quorum confirmed that the copy is up to date
+ * @param isConsistent whether the backup captures all groups at the same moment
  */
 public record BackupResult(
         long slot,
@@ -29,7 +29,7 @@ public record BackupResult(
     }
 
     /**
-     * Describes a backup of nodes.
+     * Describes a backup of standalone nodes, as opposed to hosts.
      *
      * @param slot the last slot in the backup
      * @param member the address of the member that the backup was copied from

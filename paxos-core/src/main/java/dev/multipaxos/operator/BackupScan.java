@@ -23,7 +23,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a backup of hosts in order, and determines the groups that exist at a point in time. For each
+ * Scans a backup of hosts, which is one sequence of entries for all groups. The sequence starts with a full backup,
+ * which the log of later changes may follow. The scan determines the groups that exist at the requested time. For each
  * group, it finds the snapshot to start from and the last slot to restore.
  */
 final class BackupScan {
@@ -74,7 +75,8 @@ final class BackupScan {
     private long position;
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
-    private boolean isListingFinal; // Whether the list of groups has reached the requested time.
+    // Whether a change to the list of groups has been read that is later than the requested time.
+    private boolean isListingFinal;
     private boolean isListingTooNew; // Whether the full backup's list of groups is newer than the requested time.
     private String unknownListing = "";
 
@@ -220,7 +222,9 @@ final class BackupScan {
         return groups.values();
     }
 
-    /** {@return whether the groups end exactly where a consistent full backup ends} */
+    /**
+     * {@return whether the state to restore is exactly that of a full backup that captured all groups at one moment}
+     */
     boolean isConsistent() {
         return isConsistent;
     }

@@ -11,9 +11,10 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the backups for a directory that {@link LogCopy} maintains. Periodic backups run on a separate thread, so that
- * the log is still copied during a backup. A backup can take a long time. If copying paused meanwhile, the members
- * could trim slots that have not been copied yet. An instance is owned by the thread of the {@code LogCopy}.
+ * Takes the full backups for a directory into which {@link LogCopy} continuously copies the log. Periodic backups run
+ * on a separate thread, so that the log is still copied during a backup. A backup can take a long time. If copying
+ * paused meanwhile, the members could trim slots that have not been copied yet. An instance is owned by the thread of
+ * the {@code LogCopy}.
  */
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;

@@ -96,8 +96,8 @@ final class BackupSource implements RestoreSource {
 
     private static BackupSource open(
             BackupDirectory directory, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
-        // Read the progress record before the log files. A running backup keeps adding slots, so in the opposite order
-        // the record could refer to slots that were not yet in the files.
+        // Read the progress record, which states the last slot in the directory, before the log files. A running backup
+        // keeps adding slots, so in the opposite order the record could refer to slots that were not yet in the files.
         FileCheck progress = directory.checkProgress(keys);
         List<Path> backups = directory.backups();
         List<String> skipped = new ArrayList<>();

@@ -75,8 +75,8 @@ final class BackupVerifier {
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {
-        // Read the progress record before the log files. A running backup keeps adding slots, so in the opposite order
-        // the record could refer to slots that were not yet in the files.
+        // Read the progress record, which states the last slot in the directory, before the log files. A running backup
+        // keeps adding slots, so in the opposite order the record could refer to slots that were not yet in the files.
         FileCheck progress = directory.checkProgress(keys);
         for (Path file : directory.files("")) {
             checkFile(file, false);
@@ -150,8 +150,7 @@ final class BackupVerifier {
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
             // A backup covers the first slot of the next restorable range, so the log only has to reach the slot before
-            // that range. If the log has not been copied that far yet, it only has to reach the slot in the variable
-            // "expected".
+            // that range. The log also need not go beyond "expected", the last slot that is known to have been copied.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

@@ -22,7 +22,10 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 
-/** Executes the snapshot and the log of a cluster's catalog outside the cluster. Owned by one thread. */
+/**
+ * Executes the snapshot and the log of a cluster's catalog (the group that lists all other groups) outside the cluster.
+ * Owned by one thread.
+ */
 final class CatalogReplica implements RestoreSource.Visitor {
     private static final int ANY = Integer.MAX_VALUE;
 
@@ -103,7 +106,7 @@ final class CatalogReplica implements RestoreSource.Visitor {
                 slot, millis, millis, 1, 0, execution.levels().now(), members.version() == 0 ? null : members);
     }
 
-    /** {@return the highest number of a group or a placement in the catalog} */
+    /** {@return the highest number that the catalog has assigned to a group or to a replica of a group} */
     int lastNumber() {
         return catalog.lastNumber();
     }

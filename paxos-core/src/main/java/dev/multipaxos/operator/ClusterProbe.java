@@ -116,7 +116,10 @@ final class ClusterProbe {
         return requests.forCluster(cluster);
     }
 
-    /** {@return whether the last survey found the catalog of a host cluster} */
+    /**
+     * {@return whether the last survey found the catalog of a cluster of hosts, which is the group that lists all other
+     * groups}
+     */
     boolean isCatalog() {
         return isCatalog;
     }

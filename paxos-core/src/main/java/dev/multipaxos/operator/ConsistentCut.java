@@ -10,10 +10,11 @@ import java.util.stream.Collectors;
 /**
  * Extends a full backup to a state that all groups had at one moment, as if the cluster had crashed at that moment.
  *
- * <p>In each round, every log is copied up to a slot that a quorum has confirmed during that round. If a round adds no
- * commands, the backup has every command that was acknowledged before that round, and only commands that were chosen
- * before it. That argument needs no clocks. The hosts are asked to pause their proposals only so that such a round can
- * occur under load.
+ * <p>The logs are copied in rounds. In each round, a quorum of every group confirms the current end of the group's log,
+ * and the log is copied up to that slot. If a round adds no commands, the backup shows the state at the start of that
+ * round: it has every command that was acknowledged before then, and only commands that were chosen before then. That
+ * argument needs no clocks. The hosts are asked to pause their proposals, because under load every round would
+ * otherwise add commands. Correctness does not depend on the pause.
  */
 final class ConsistentCut {
     /** The prefix of the group types of {@code paxos-ranges}, whose transactions span groups. */
@@ -25,7 +26,10 @@ final class ConsistentCut {
     private static final int ROUNDS_PER_PAUSE = 4;
     private static final int ATTEMPTS_MIN = 3;
 
-    /** Copies each group up to a newly confirmed slot, and returns the last slot with commands, by group id. */
+    /**
+     * Copies each group's log up to its newly confirmed end. Returns, for each group id, the last slot that contains
+     * commands.
+     */
     interface Round {
         Map<Integer, Long> confirm() throws IOException;
     }
@@ -40,7 +44,7 @@ final class ConsistentCut {
         this.timeout = timeout;
     }
 
-    /** {@return whether a group is correct only together with the state that other groups had at the same moment} */
+    /** {@return whether a group can be restored correctly only if other groups are restored to the same moment} */
     static boolean isNeededBy(GroupEntry group) {
         return group.type().startsWith(RANGES);
     }

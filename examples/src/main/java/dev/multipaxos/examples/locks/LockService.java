@@ -21,15 +21,21 @@ import org.jspecify.annotations.Nullable;
  * again.
  *
  * <p>Each place and each item has a number, and all these numbers come from one counter. A lock holder's number is
- * therefore higher than that of every earlier holder. The fencing token adds log time to that number, so that tokens
- * also increase after a restore from a backup.
+ * therefore higher than that of every earlier holder. A holder's fencing token combines that number with the log time.
+ * Tokens therefore keep increasing even if a restore from a backup sets the counter back.
  */
 public final class LockService implements StateMachine<Request, Reply> {
 
-    /** How long a holder trusts a confirmation. This is far less than the session timeout. */
+    /**
+     * How long a lock holder may assume that it still holds the lock after the cluster has confirmed this. The lease is
+     * far shorter than the session timeout.
+     */
     static final Duration LEASE = Duration.ofSeconds(10);
 
-    /** The number of a {@code SERVED} query that also asks for a fencing token, which the reply's item contains. */
+    /**
+     * If a {@code SERVED} query (which asks who is first in a line) has this value as its number, the reply also
+     * contains a fencing token, in its {@code item} field.
+     */
     static final long WITH_TOKEN = 1;
 
     private static final long TOKENS_PER_MILLI = 1_000_000;
@@ -44,7 +50,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     private final SortedMap<String, SortedMap<Long, Entry>> entries =
             new TreeMap<>(); // Keyed by name, then number. No inner map is empty.
     private long last; // The highest number assigned so far.
-    private long tokensFromNanos = System.nanoTime(); // Not replicated, so only queries may read it.
+    // No fencing token is issued before this time. The field is not replicated, so only queries may read it.
+    private long tokensFromNanos = System.nanoTime();
 
     @Override
     public Reply apply(Context at, Request request) {
@@ -170,7 +177,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     @Override
     public void restore(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
-        // The snapshot may be a backup that lacks the current holders, so new holders wait until those leases end.
+        // The snapshot may come from a backup that does not contain the current lock holders. Issue no tokens to new
+        // holders until the leases of those holders have ended.
         tokensFromNanos = System.nanoTime() + LEASE.plusSeconds(1).toNanos();
         entries.clear();
         last = in.readLong();

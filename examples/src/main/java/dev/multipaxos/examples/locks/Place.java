@@ -59,7 +59,10 @@ final class Place implements AutoCloseable {
         }
     }
 
-    /** Extends the lease. This takes a command, because a query would not extend the session. */
+    /**
+     * Confirms that this place is still first in line, which extends its lease ({@link LockService#LEASE}). The request
+     * is a command, because a query would not keep the session alive.
+     */
     private void confirm(long own) {
         if (left || gone.isDone()) {
             return;

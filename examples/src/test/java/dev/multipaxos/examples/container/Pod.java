@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link CounterMember} process with a stable address and a volume. It runs from the packaged jar, because class-data
- * sharing does not support directories on the class path. The test's thread owns a pod, but a shutdown hook may kill
- * it.
+ * sharing does not support directories on the class path. Only the test's thread uses a pod, except that a shutdown
+ * hook may kill the pod.
  */
 final class Pod {
     static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -65,7 +65,7 @@ final class StatefulSet implements AutoCloseable {
         pod.start(addresses());
     }
 
-    /** {@return a wait that fails as soon as any pod exits by itself} */
+    /** {@return an Awaitility wait that fails as soon as any pod exits by itself} */
     ConditionFactory await(String condition) {
         return Awaitility.await(condition)
                 .atMost(Pod.TIMEOUT)
@@ -83,7 +83,10 @@ final class StatefulSet implements AutoCloseable {
         await(path + " of " + pod).until(() -> pod.get(path), response -> response.code() == 200);
     }
 
-    /** Waits until every pod is ready, each pod is exactly one member, and any of them can be stopped. */
+    /**
+     * Waits until every pod is ready, the membership lists each pod exactly once, and any one pod can be stopped
+     * safely.
+     */
     void awaitHealthy() {
         pods.forEach(pod -> awaitOk(pod, "/ready"));
         await("one member per pod in " + directory).untilAsserted(() -> {

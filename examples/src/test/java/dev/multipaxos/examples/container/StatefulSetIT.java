@@ -37,7 +37,10 @@ class StatefulSetIT {
     @TempDir(cleanup = ON_SUCCESS)
     private Path directory;
 
-    /** Archives the classes that a member loads, which makes every later start cheaper. */
+    /**
+     * Creates a class-data sharing archive of the classes that a member loads. The archive makes every later start
+     * cheaper.
+     */
     @BeforeAll
     static void archiveClasses() throws Exception {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");

@@ -11,7 +11,10 @@ import java.sql.Statement;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 
-/** Uses the database of a {@link SqlService} through JDBC, which needs command format 2. */
+/**
+ * Uses the database of a {@link SqlService} through JDBC, which can write only after an upgrade has switched the
+ * database to format 2 of its log commands.
+ */
 final class JdbcChecks {
     private final DataSource source;
 
@@ -25,7 +28,10 @@ final class JdbcChecks {
                 .hasMessageContaining("Finish the rolling upgrade");
     }
 
-    /** Creates a trigger that counts the steps of all lanes. */
+    /**
+     * Creates a trigger that counts the rows inserted into the table {@code step}, which has one row for each client
+     * write.
+     */
     void createTrigger() throws SQLException {
         execute(
                 "CREATE TABLE tally AS SELECT count(*) AS steps, 0 AS writes FROM step",

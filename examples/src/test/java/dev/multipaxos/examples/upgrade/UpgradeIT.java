@@ -259,8 +259,9 @@ class UpgradeIT {
     }
 
     /**
-     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, rolled back,
-     * and upgraded last, which switches the SQL database to command format 2.
+     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, and is then
+     * rolled back. It is upgraded again after the other members. That last upgrade switches the SQL database to format
+     * 2 of its log commands.
      */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
@@ -277,7 +278,8 @@ class UpgradeIT {
 
         catchUpBySnapshot(1, today(version), earlier(version));
         catchUpBySnapshot(1, earlier(version), today(version));
-        assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE); // The migrations are not new.
+        // The migrations have already been applied.
+        assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE);
         jdbc.assertWritesAreRefused();
 
         cluster.replace(1, today(version));
@@ -305,8 +307,8 @@ class UpgradeIT {
      */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();
-        // A lane has at most one command in flight. The second command after the last acknowledged command is therefore
-        // proposed after the member has stopped.
+        // A lane (a client's sequence of numbered commands) has at most one command in flight. The second command after
+        // the last acknowledged command is therefore proposed after the member has stopped.
         Map<String, Long> acknowledged = cluster.acknowledged();
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {

@@ -42,12 +42,12 @@ public final class Json {
         return codec(type, mapper -> {});
     }
 
-    /** {@return a codec whose mapper the caller adjusts, for example by adding a module} */
+    /** {@return a codec with a customized Jackson mapper} The customizer can add a module, for example. */
     public static <T> Codec<T> codec(Class<T> type, Consumer<JsonMapper.Builder> customizer) {
         return create(type, customizer);
     }
 
-    /** {@return a codec for a generic type whose mapper the caller adjusts} */
+    /** {@return a codec for a generic type, with a customized Jackson mapper} */
     public static <T> Codec<T> codec(TypeReference<T> type, Consumer<JsonMapper.Builder> customizer) {
         return create(type.getType(), customizer);
     }
@@ -59,12 +59,13 @@ public final class Json {
                 .visibility(PropertyAccessor.GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-                // A new field that is still null must not reach older members.
+                // Omit null fields. Older members reject unknown fields, so a newly added field must not be written
+                // while it is null.
                 .defaultPropertyInclusion(
                         JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
                 .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                 .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
-                // The output of Double.toString changed in Java 19.
+                // Use Jackson's own formatting of doubles, because the output of Double.toString changed in Java 19.
                 .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
                 .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS, SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
                 .disable(

@@ -10,7 +10,7 @@ import java.util.Objects;
 
 /** Creates thread-safe codecs for Protocol Buffers messages, using the application's own protobuf-java. */
 public final class Protobuf {
-    /** No message starts with a zero byte, because field numbers start at 1. */
+    /** The encoding of a null result. No message starts with a zero byte, because field numbers start at 1. */
     private static final Bytes NULL = Bytes.wrap(new byte[1]);
 
     private Protobuf() {}

@@ -19,8 +19,9 @@ import java.util.function.BiConsumer;
  * {@code docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so
  * members of one cluster may share a registry.
  *
- * <p>A host has the metrics of a node, with the tag {@code group="hosts"}, and further metrics whose names begin with
- * {@code paxos.host} and that have no tag {@code group}. The number of metrics does not grow with the number of groups.
+ * <p>A host has the metrics of a node, with the tag {@code group="hosts"}, and additional metrics whose names begin
+ * with {@code paxos.host}. The additional metrics have no {@code group} tag. The number of metrics does not grow with
+ * the number of groups.
  *
  * <p>The metrics of a stopped or closed member report the member as stopped. They remain registered until this object
  * is closed, or until they are replaced by the metrics of another member with the same tags. Because of this
@@ -28,7 +29,7 @@ import java.util.function.BiConsumer;
  */
 public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
-    /** Registers the meters. It adds to a list the actions that undo each of its steps. */
+    /** Registers the meters. For each step, it adds an action that undoes the step to the given list. */
     private final BiConsumer<MeterRegistry, List<Runnable>> binder;
 
     private final CompletableFuture<Integer> assignedId;
@@ -141,7 +142,10 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    /** Replaces the meters of a node that had no id yet, unless they were closed. */
+    /**
+     * Registers the meters again once the node has been assigned its id, which is one of their tags. Has no effect if
+     * the metrics have been closed.
+     */
     private synchronized void rebind(MeterRegistry registry, List<Runnable> undo) {
         if (ends.removeAll(undo)) {
             undo.forEach(Runnable::run);

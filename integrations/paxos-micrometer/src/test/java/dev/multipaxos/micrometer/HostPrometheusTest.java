@@ -94,7 +94,8 @@ class HostPrometheusTest {
     }
 
     /**
-     * {@return the alerts that are pending or firing} A slow test machine may rightly cause the one that is omitted.
+     * {@return the alerts that are pending or firing} {@code PaxosSlowDisk} is omitted, because the test machine's disk
+     * may really be slow.
      */
     private static Set<String> active(Prometheus prometheus) {
         try {
@@ -118,7 +119,8 @@ class HostPrometheusTest {
             Cluster.await(prometheus::isReady);
             Set<String> queries = PrometheusTest.dashboard();
             queries.addAll(PrometheusTest.alerts());
-            // One alert excludes hosts, and the catalog takes its first snapshot only when the journal is compacted.
+            // Skip the queries that return no data here. One alert does not apply to hosts. There is also no snapshot
+            // time yet, because the catalog takes its first snapshot only when the journal is compacted.
             queries.removeIf(query -> query.contains("group!=") || query.contains("paxos_snapshot_time_seconds"));
             for (String query : queries) {
                 while (!hasNumber(prometheus.query(query))) {

@@ -12,7 +12,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/** The native iterator of one scan. Guarded by the lock of its reader. */
+/** The native iterator of one scan. Guarded by the lock of its {@link RocksReader}. */
 final class Cursor implements Spliterator<KeyValue> {
     private final RocksReader reader;
     private final boolean isReversed;
@@ -38,7 +38,8 @@ final class Cursor implements Spliterator<KeyValue> {
         version = -1; // The new iterator has to seek.
         byte[] from = range.from();
         byte[] before = range.before();
-        // With a prefix extractor and without total order, the rows would depend on each member's compactions.
+        // If the application has set a prefix extractor, only a total-order seek returns the same rows on every member.
+        // Otherwise the rows would depend on each member's compactions.
         ReadOptions options = own(new ReadOptions()).setTotalOrderSeek(true);
         if (from != null) {
             options.setIterateLowerBound(own(new Slice(from)));

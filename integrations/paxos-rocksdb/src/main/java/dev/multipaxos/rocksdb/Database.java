@@ -29,7 +29,7 @@ import org.rocksdb.WriteOptions;
 
 /** An open RocksDB database with its native options and handles. The owner must not close it while it is in use. */
 final class Database implements AutoCloseable {
-    /** The column family of the {@link EntryLog}. */
+    /** The column family in which {@link EntryLog} stores the library's own data. */
     static final String LIBRARY_FAMILY = "__multipaxos";
 
     enum Mode {
@@ -57,7 +57,8 @@ final class Database implements AutoCloseable {
                 .toList();
         DBOptions general = options.general().setCreateIfMissing(mode == Mode.CREATE);
         if (mode == Mode.READ_ONLY) {
-            general.setMaxOpenFiles(32); // A verification must not double the open files of the process.
+            // Verifying a checkpoint must not double the number of files that the process has open.
+            general.setMaxOpenFiles(32);
         }
         this.db = mode == Mode.READ_ONLY
                 ? RocksDB.openReadOnly(general, path.toString(), descriptors, handles)
@@ -127,7 +128,10 @@ final class Database implements AutoCloseable {
         return store.families();
     }
 
-    /** RocksDB's Java API has no getter for this option, so a merge is resolved in a batch that is never written. */
+    /**
+     * Returns whether a column family has a merge operator. RocksDB's Java API has no getter for that option, so this
+     * method tries a merge in a batch that is never written.
+     */
     boolean hasMergeOperator(String name) {
         byte[] probe = {};
         try (WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
@@ -185,7 +189,9 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Records a failure. All later commands fail with it, even if the application has swallowed it. */
+    /**
+     * Records a failure. All later commands fail with it, even if the application has caught and ignored the exception.
+     */
     StoreFailedException failed(RocksDBException cause) {
         StoreFailedException found = StoreErrors.failure(store, cause);
         failure = found;
@@ -199,7 +205,10 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Closes the database. RocksDB flushes it first; if that fails, the journal still has the slots. */
+    /**
+     * Closes the database. RocksDB flushes it first; if that fails, the node's journal still has the unflushed
+     * commands.
+     */
     @Override
     public void close() {
         handles.forEach(ColumnFamilyHandle::close);

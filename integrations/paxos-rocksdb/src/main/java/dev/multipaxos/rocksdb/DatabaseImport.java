@@ -41,7 +41,10 @@ final class DatabaseImport {
         this.logDirectory = source;
     }
 
-    /** Imports the store's source, unless it has none or has already imported it. */
+    /**
+     * Imports the database that {@link RocksStore#importFrom} specifies, if there is one and it has not been imported
+     * yet.
+     */
     static void runIfDue(RocksStore store, StoreDirectory directory) throws IOException {
         Path source = store.source();
         Path marker = directory.root().resolve("IMPORTED");
@@ -131,7 +134,10 @@ final class DatabaseImport {
         return String.valueOf(file.getFileName());
     }
 
-    /** RocksDB takes its lock before it reports that the database exists, so this attempt only tests the lock. */
+    /**
+     * Checks that the source is not open elsewhere, by trying to open it with {@code errorIfExists}. The attempt always
+     * fails, but RocksDB takes its lock first, so the error shows whether the lock was free.
+     */
     private void checkClosed() throws IOException {
         if (!Files.exists(source.resolve("LOCK"))) {
             return;
@@ -148,7 +154,10 @@ final class DatabaseImport {
         Directories.delete(logs);
     }
 
-    /** Reads the two settings without which an import would lose data. */
+    /**
+     * Reads the source's merge operators and the directory of its write-ahead log. An import that ignored these
+     * settings would lose data.
+     */
     private void readOptions() throws IOException {
         Optional<Path> newest = Directories.list(source).stream()
                 .filter(file -> name(file).matches("OPTIONS-[0-9]{1,18}"))

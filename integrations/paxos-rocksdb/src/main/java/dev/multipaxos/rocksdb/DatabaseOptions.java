@@ -42,9 +42,10 @@ final class DatabaseOptions implements AutoCloseable {
     DBOptions general() {
         int cores = Runtime.getRuntime().availableProcessors();
         DBOptions options = own(new DBOptions())
-                // All databases share RocksDB's threads, a quarter of which flush.
+                // All databases share RocksDB's background threads. RocksDB uses a quarter of these threads for
+                // flushes.
                 .setMaxBackgroundJobs(Math.max(store.isHosted() ? 8 : 2, cores))
-                // One large fsync would delay those of the journal.
+                // Sync files in small steps, because one large fsync would delay the fsyncs of the node's journal.
                 .setBytesPerSync(1 << 20)
                 .setAllowFAllocate(false)
                 .setKeepLogFileNum(3)
@@ -104,7 +105,8 @@ final class DatabaseOptions implements AutoCloseable {
 
     /**
      * By default, closing a view makes RocksDB rewrite each file of the bottom level that still has sequence numbers.
-     * The first query would rewrite an imported database on every member, and the members would then share no file.
+     * The first query would therefore rewrite an imported database on every member. The members would then have no file
+     * in common, so a snapshot transfer could not skip any file.
      */
     private static ColumnFamilyOptions withStableBottomLevel() {
         Properties option = new Properties(); // The Java API has no setter for this option.

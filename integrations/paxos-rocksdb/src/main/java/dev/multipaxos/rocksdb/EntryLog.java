@@ -11,9 +11,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Stores the slot and the library's entries, as one record per slot. Each command adds one entry and removes another,
- * so a key per entry would triple the number of writes. A record holds either the changes of its slot or, from time to
- * time, all entries. {@code docs/internals/wire.md} has the format. Owned by the apply thread.
+ * Stores the library's own data in the database: the last applied slot, and the key-value entries that hold the client
+ * sessions. Each command adds one entry and removes another, so a RocksDB key per entry would triple the number of
+ * writes. This class therefore writes one record per slot. Most records hold only the entries that their slot changed.
+ * From time to time, a complete record holds all entries. {@code docs/internals/wire.md} has the format. Owned by the
+ * apply thread.
  */
 final class EntryLog {
     private static final byte CHANGES = 1;
@@ -103,7 +105,10 @@ final class EntryLog {
         return record;
     }
 
-    /** Deletes the records before the last complete record, after that was written. A crash in between is harmless. */
+    /**
+     * Deletes the records that precede the last complete record. Call this after that record has been written. A crash
+     * between the write and the deletion is harmless.
+     */
     void deleteSuperseded() {
         if (firstSlot < completeSlot) {
             delete(database, firstSlot, completeSlot);

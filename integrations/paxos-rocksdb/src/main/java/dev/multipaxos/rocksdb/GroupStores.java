@@ -13,7 +13,10 @@ import java.util.function.BiFunction;
 record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements StoreFactory<S> {
     private static final String STORE = "store-";
 
-    /** The prefix of an empty file whose name ends with the storage id of the host's data directory. */
+    /**
+     * The name prefix of an empty marker file, which shows which host owns the stores. The rest of the name is the
+     * storage id of the host's data directory.
+     */
     private static final String OWNER = "owner-";
 
     @Override

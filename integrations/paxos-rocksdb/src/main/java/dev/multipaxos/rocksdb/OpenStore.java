@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The database of a running replica, with its slot and its flushes. The apply thread writes. Views and flushes run on
- * other threads, and keep the database open until they end.
+ * The open database of a running replica. This class tracks the last applied slot and flushes the database. Only the
+ * apply thread writes. Views are read and flushes are run on other threads, and the database stays open until they have
+ * ended.
  */
 final class OpenStore {
     private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);
@@ -32,7 +33,8 @@ final class OpenStore {
     private final EntryLog entries;
     private final RocksTransaction transaction;
     private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger users = new AtomicInteger(1); // The state machine is a user until it lets go.
+    // A reference count. The state machine holds the first reference until it closes or replaces the database.
+    private final AtomicInteger users = new AtomicInteger(1);
     private final AtomicLong durableSlot = new AtomicLong();
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private volatile long slot;

@@ -157,7 +157,7 @@ final class RangeDatabase implements RangeStore.Open {
                 CompletableFuture.delayedExecutor(COMPACTION_PAUSE_MILLIS, TimeUnit.MILLISECONDS, COMPACTIONS));
     }
 
-    /** If a compaction fails, the store's next call reports the failure. */
+    /** If a compaction fails, the next call to the store reports the failure. */
     private void compact(Bytes from, Bytes to) {
         call(db -> {
             db.compactRange(null, unwrap(from), unwrap(to), compaction);

@@ -18,7 +18,7 @@ import org.rocksdb.WriteBufferManager;
  * Thread-safe.
  */
 public final class RocksMemory {
-    /** The budget of all stores that have no other. */
+    /** The budget of all stores that were not given their own budget. */
     static final RocksMemory DEFAULT = of(256L << 20);
 
     /** The unit in which the write buffer of a group grows. RocksDB's default of 1 MiB is too much for many groups. */
@@ -60,7 +60,8 @@ public final class RocksMemory {
     synchronized Native acquire() {
         if (shared == null) {
             RocksDB.loadLibrary();
-            // Few shards keep each shard larger than an index block. Index blocks get priority over data.
+            // Use few cache shards, so that each shard is larger than an index block. Index blocks get priority over
+            // data.
             Cache cache = new LRUCache(bytes, bytes < 64 << 20 ? 0 : 3, false, 0.5);
             shared = new Native(cache, new WriteBufferManager(bytes / 2, cache));
         }
@@ -78,8 +79,8 @@ public final class RocksMemory {
 
     /**
      * Counts a write, and flushes the stores with the most unflushed data before the write buffers reach their limit.
-     * At the limit, RocksDB flushes only the database that is being written. Idle groups would then keep the memory,
-     * and a busy group would write a tiny file for each slot.
+     * If they reached the limit, RocksDB would flush only the database that is being written. Idle groups would then
+     * keep the memory, and a busy group would write a tiny file for each slot.
      */
     synchronized void written(OpenStore store, long count) {
         long added = count + (unflushed.containsKey(store) ? 0 : 2 * SMALL_ARENA_BYTES);
@@ -94,7 +95,8 @@ public final class RocksMemory {
                 .toList();
         for (int i = 0; unflushedBytes > bytes / 4; i++) {
             flushing(largestFirst.get(i));
-            CompletableFuture<?> unused = largestFirst.get(i).flushLater(); // The store's next slot reports a failure.
+            // If the flush fails, the store reports the failure when it applies its next slot.
+            CompletableFuture<?> unused = largestFirst.get(i).flushLater();
         }
     }
 

@@ -13,12 +13,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Reads the state, in a {@link RocksView} or a {@link RocksTransaction}. No native object escapes, so a reader
- * or stream that is used too late throws an {@link IllegalStateException} and cannot crash the process. A column family
- * that {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}.
+ * Reads the state, in a {@link RocksView} or a {@link RocksTransaction}. Native objects are never exposed to the
+ * application. A reader or stream that is used after its command or query has ended therefore throws an
+ * {@link IllegalStateException} and cannot crash the process. A column family that {@link RocksStore#withFamilies} has
+ * not declared causes an {@link IllegalArgumentException}.
  */
 public abstract sealed class RocksReader permits RocksView, RocksTransaction {
-    /** The column family of the methods that name none. */
+    /** The column family that is used by the methods without a {@code family} parameter. */
     public static final String DEFAULT_FAMILY = "default";
 
     /** The maximum number of scans that hold a native iterator. */
@@ -103,7 +104,10 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
         return scope;
     }
 
-    /** Registers a native iterator. Unfinished scans, such as those of findFirst, must not pin memory without limit. */
+    /**
+     * Registers a native iterator. The number of iterators is limited, because a scan that is not read to its end, as
+     * with {@code findFirst}, would otherwise keep holding native memory.
+     */
     final void register(Cursor cursor) {
         if (cursors.size() == ITERATORS_MAX) {
             cursors.iterator().next().release();

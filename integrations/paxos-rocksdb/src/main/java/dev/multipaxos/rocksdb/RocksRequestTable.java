@@ -23,10 +23,15 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of results
  */
 public final class RocksRequestTable<R> {
-    /** This key holds the time before which ids have expired, and the time before which their rows are deleted. */
+    /**
+     * The prefix of all keys of the table. The prefix itself is also a key, whose value holds two times. Ids created
+     * before the first time have expired, and the rows of ids created before the second time have been deleted.
+     */
     private static final byte[] PREFIX = "__requests/".getBytes(StandardCharsets.UTF_8);
 
-    /** Each new row deletes up to this many expired rows, so that no command has to delete them all. */
+    /**
+     * A command that adds a row also deletes up to this many expired rows, so that no command has to delete them all.
+     */
     private static final int DELETIONS_MAX = 4;
 
     // The first byte of a row.

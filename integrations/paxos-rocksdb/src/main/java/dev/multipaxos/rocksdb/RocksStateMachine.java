@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
 /**
  * A state machine whose state is a RocksDB database. A subclass applies commands to a transaction and runs queries on a
  * view. This class opens, flushes, transfers, compares and closes the database. RocksDB's write-ahead log is off: after
- * a crash, the node replays its journal from the last flush.
+ * a crash, the node applies the commands since the last flush again, from its own journal.
  *
  * <p>If the disk is full or the database is corrupt, this member stops with a {@link StoreFailedException}, even if the
  * subclass catches that exception.
@@ -113,7 +113,8 @@ public abstract class RocksStateMachine<C, R>
         try {
             return apply(at, command, transaction);
         } finally {
-            transaction.end(); // This throws if the subclass has swallowed a failure, whose result would be wrong.
+            // If the subclass has caught and ignored a database failure, the result may be wrong, so this call throws.
+            transaction.end();
         }
     }
 
@@ -131,7 +132,9 @@ public abstract class RocksStateMachine<C, R>
         Path path = directory.current();
         OpenStore opened = OpenStore.open(store, path, directory.isNew(path));
         current = opened;
-        directory.deleteAllBut(path); // Only now, because RocksDB's lock shows that no other process uses the store.
+        // Delete the older databases only after opening the current one. Holding RocksDB's lock proves that no other
+        // process uses the store.
+        directory.deleteAllBut(path);
         opened.entries().forEach(entries);
         loaded(opened.state());
         return opened.slot() > 0 ? opened.slot() : directory.isInitial(path) ? LOST : EXISTING_DATA;
@@ -167,7 +170,8 @@ public abstract class RocksStateMachine<C, R>
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
         } catch (StoreFailedException e) {
-            // All members take a checkpoint for a lagging member, so a lack of resources must not stop them.
+            // A lagging member can make all other members take a checkpoint. A lack of resources must not stop them
+            // all, so only corruption stops the member.
             if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {
                 throw new IOException(checkpoint + " cannot be verified: " + cause.getMessage(), cause);
             }

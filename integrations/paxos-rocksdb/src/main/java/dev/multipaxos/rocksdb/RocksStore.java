@@ -72,7 +72,8 @@ public final class RocksStore {
     }
 
     /**
-     * {@return a store with further database options} Options that would make replicas differ fail the start.
+     * {@return a store with further database options} The node fails to start if an option could make the replicas
+     * diverge.
      *
      * @param change modifies the defaults each time a database or a checkpoint is opened, on any thread
      */
@@ -100,8 +101,9 @@ public final class RocksStore {
     }
 
     /**
-     * {@return a store that begins with the data of an existing database} Use it for the only initial member of a new
-     * cluster. The first start links the files and leaves the source unchanged. Later starts do not read it.
+     * {@return a store that begins with the data of an existing database} Bootstrap a new cluster with this store's
+     * node as the only initial member. The first start creates hard links to the existing database's files, and leaves
+     * that database unchanged. Later starts do not read the existing database.
      *
      * @param existing a closed RocksDB database, or the directory of a store whose cluster is lost
      */

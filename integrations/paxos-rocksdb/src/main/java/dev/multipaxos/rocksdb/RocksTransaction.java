@@ -10,8 +10,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatchWithIndex;
 
 /**
- * Changes the state. Reads see all earlier writes. The writes of a slot are held in native memory, and reach the
- * database atomically when the slot ends.
+ * Changes the state of a {@link RocksStateMachine}. Reads see all earlier writes. The writes of a slot are held in
+ * native memory, and reach the database atomically when the slot ends.
  */
 public final class RocksTransaction extends RocksReader {
     /** The approximate memory that a row needs in a write buffer, besides its key and value. */
@@ -22,7 +22,8 @@ public final class RocksTransaction extends RocksReader {
     private WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
     private @Nullable Thread writer; // the thread that applies a command; null between commands
     private boolean hasSavePoint; // whether the current command has written
-    private boolean isCommand; // false in onTimer and sessionEnded, whose beginning this class does not see
+    // False in onTimer and sessionEnded. This class is not told when those methods begin, so it cannot roll them back.
+    private boolean isCommand;
     private long version;
     private long bytes;
 

@@ -8,7 +8,10 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
-/** The state as of one slot, across all column families. Later commands and installed snapshots do not change it. */
+/**
+ * The state of a {@link RocksStateMachine} as of one slot, across all column families. Later commands and installed
+ * snapshots do not change it.
+ */
 public final class RocksView extends RocksReader implements AutoCloseable {
     private final Snapshot snapshot;
     private final ReadOptions options;

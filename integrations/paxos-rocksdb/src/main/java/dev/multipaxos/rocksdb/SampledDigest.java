@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Hashes a few consecutive rows of each column family. The choice depends only on the rows and the seed. */
+/**
+ * Hashes a few consecutive rows of each column family. Which rows are hashed depends only on the data and the seed, so
+ * equal replicas hash the same rows.
+ */
 final class SampledDigest {
     private static final int ROWS = 256;
     private static final int BYTES = 256 << 10;
@@ -23,7 +26,8 @@ final class SampledDigest {
         CRC32C checksum = new CRC32C();
         for (String family : state.database.declaredFamilies()) {
             byte[] start = randomKey(state, family, new Random(seed * 0x9e3779b97f4a7c15L));
-            if (start != null) { // An empty family equals one that another member has not declared yet.
+            // Skip an empty family, so that the digest equals that of a member that has not declared the family yet.
+            if (start != null) {
                 update(checksum, family.getBytes(StandardCharsets.UTF_8));
                 hash(state, family, start, checksum);
             }
@@ -54,7 +58,10 @@ final class SampledDigest {
         checksum.update(bytes);
     }
 
-    /** Halves the range of existing keys repeatedly. A seek to random bytes would miss keys with a common prefix. */
+    /**
+     * Picks an existing key by repeatedly halving the range of keys, and keeping a random half. Seeking to random bytes
+     * would not work: if the keys share a prefix, such a seek would almost never land among them.
+     */
     private static byte @Nullable [] randomKey(RocksReader state, String family, Random random) {
         byte[] low = first(state, family, KeyRange.all());
         byte[] high = first(state, family, KeyRange.all().reversed());
@@ -69,7 +76,10 @@ final class SampledDigest {
         return low;
     }
 
-    /** {@return a key above {@code lower} and not above {@code upper}} Some comparators need it to keep the length. */
+    /**
+     * {@return a key above {@code lower} and not above {@code upper}} The key has the same length as {@code upper},
+     * because some comparators require that.
+     */
     private static byte[] middle(byte[] lower, byte[] upper) {
         int at = Arrays.mismatch(lower, upper);
         byte[] middle = upper.clone();

@@ -9,8 +9,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The directory of a store. The database is the subdirectory {@code db-N} with the highest number, so one rename
- * replaces it atomically. {@code db-0} began empty; all others began as a checkpoint or an import.
+ * The directory of a store. The database is the subdirectory {@code db-N} with the highest number, so one rename can
+ * replace the database atomically. {@code db-0} began empty; all others began as a checkpoint or an import.
  */
 record StoreDirectory(Path root) {
     private static final String PREFIX = "db-";
@@ -44,7 +44,10 @@ record StoreDirectory(Path root) {
         return name.matches(PREFIX + "[0-9]{1,18}") ? Long.parseLong(name.substring(PREFIX.length())) : -1;
     }
 
-    /** Returns the current database, as a real path: within a process, RocksDB's lock compares only path names. */
+    /**
+     * Returns the path of the current database, with symbolic links resolved. Within a process, RocksDB's lock compares
+     * only path names, so it would not detect a database that is opened twice under different names.
+     */
     Path current() throws IOException {
         List<Path> all = databases();
         Path newest = all.isEmpty() ? root.resolve(PREFIX + 0) : all.get(all.size() - 1);
@@ -56,7 +59,10 @@ record StoreDirectory(Path root) {
         return number(database) == 0;
     }
 
-    /** {@return whether RocksDB may create the database} It must not replace one that has lost its file CURRENT. */
+    /**
+     * {@return whether RocksDB may create the database} RocksDB must not create an empty database in place of an
+     * existing one that has merely lost its {@code CURRENT} file.
+     */
     boolean isNew(Path database) throws IOException {
         return isInitial(database) && Directories.list(database).stream().noneMatch(StoreDirectory::isImmutable);
     }
@@ -69,7 +75,7 @@ record StoreDirectory(Path root) {
         return target.toRealPath();
     }
 
-    /** Deletes the databases that a crash has left after an install. */
+    /** Deletes older databases. They remain if the process crashed just after it had installed a new database. */
     void deleteAllBut(Path current) throws IOException {
         if (!isInitial(current)) {
             Directories.sync(root); // The last run may have ended between the rename and its fsync.

@@ -41,7 +41,8 @@ final class StoreErrors {
         Status.Code code = code(error);
         String rebuild =
                 "move that directory away, keep the data directory of the node or host, and restart this member: it fetches the state from the others. If it is the only member, restore a backup";
-        // The text is checked first, because RocksDB reports some of these errors as corruption while it opens.
+        // Check the message before the error code. While it opens a database, RocksDB reports some of these errors as
+        // corruption.
         if (text.contains("No space left") || text.contains("quota exceeded") || text.contains("Max allowed space")) {
             return "cannot write, because its disk is full. Free space or enlarge the volume, and restart this member. Do not delete files of the store. The journal has all unflushed commands";
         } else if (text.contains("Too many open files")) {

@@ -60,7 +60,10 @@ final class MemberProcess {
                 .start();
     }
 
-    /** Scales the files and levels with the state. At 2 GiB, these are RocksDB's defaults. */
+    /**
+     * Scales the sizes of RocksDB's files and levels with the size of the state. A state of 2 GiB gets RocksDB's
+     * default sizes.
+     */
     static ColumnFamilyOptions scale(ColumnFamilyOptions options, long stateMiB) {
         return options.setTargetFileSizeBase((stateMiB << 20) / 32).setMaxBytesForLevelBase((stateMiB << 20) / 8);
     }

@@ -115,7 +115,10 @@ class RocksDrillIT {
                 .formatted(ROWS, acknowledged));
     }
 
-    /** Kills the joining member during the download, before the install, within it, and after its rename. */
+    /**
+     * Kills the joining member at four points: while it downloads the snapshot, before it installs the snapshot, during
+     * the installation, and after the installation has renamed the database directory.
+     */
     private void joinWithKills() throws IOException {
         Path incoming = store(3).resolve("checkpoints/incoming");
         BooleanSupplier isRenamed =
@@ -144,7 +147,8 @@ class RocksDrillIT {
         new SplittableRandom(1)
                 .ints(ROWS / 100, 0, ROWS)
                 .forEach(row -> client.propose("fill " + row + " 1").join());
-        // Restarts empty the log in memory, and end the providers' retention of the journal for the earlier transfers.
+        // Restart the other members, so that they cannot serve the missed slots from their logs. A restart empties the
+        // in-memory log, and releases the part of the journal that was retained for the earlier snapshot transfers.
         for (int id = 1; id <= 2; id++) {
             member(id).kill();
             start(id);
@@ -204,7 +208,7 @@ class RocksDrillIT {
         return Math.round(1_000.0 * Long.parseLong(line.group(2)) / Long.parseLong(line.group(1))) / 10.0;
     }
 
-    /** Each result shows that all earlier increments were applied exactly once. */
+    /** Runs increments. Each result shows that all earlier increments were applied exactly once. */
     private long load() {
         long acknowledged = 0;
         while (!isLoadOver) {

@@ -79,7 +79,10 @@ class RocksNodesTest {
         return start(id, size, RocksStore.at(store(id)));
     }
 
-    /** A compaction could leave an unused copy of the rows on disk, or find a corruption before the test reads it. */
+    /**
+     * Starts a node without RocksDB compactions. A compaction could leave an unused copy of the rows on disk, or detect
+     * the corruption before the test reads the corrupt file.
+     */
     private PaxosNode<String, String> startWithoutCompaction(int id) {
         return start(
                 id,
@@ -108,7 +111,7 @@ class RocksNodesTest {
                 .join();
     }
 
-    /** Lengthens the log until the stores have been flushed several times, so that its start is trimmed. */
+    /** Lengthens the log until the stores have been flushed several times, so that the start of the log is trimmed. */
     static void passLog(GroupHandle<String, String> group, Collection<Table> stores) {
         for (int round = 0; round < 6; round++) {
             long durable = stores.stream().mapToLong(Table::durableSlot).max().orElseThrow();

@@ -150,7 +150,10 @@ public final class PaxosSettings {
         }
     }
 
-    /** A builder keeps its own values for a section in which no key is set. */
+    /**
+     * Passes the timing, limits and retention settings to a builder. If no key of a section is set, the builder keeps
+     * its own values for that section.
+     */
     private void tune(Consumer<Timing> timing, Consumer<Limits> limits, Consumer<Retention> retention) {
         if (values.hasPrefix("timing.")) {
             timing.accept(values.apply(Timing.defaults(), Keys.TIMING));

@@ -25,8 +25,9 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Starts a node for a state machine bean, a host for group type beans, or otherwise a SQL database. The member is never
- * lazy, because the other members need its vote. Spring closes it after the web server and the beans that use it.
+ * Starts a cluster member. The member is a node if the application has a state machine bean, a host if it has group
+ * type beans, and otherwise a SQL database. The member's bean is never initialized lazily, because the other members
+ * need its vote. Spring closes the member after it has closed the web server and the beans that use the member.
  */
 @AutoConfiguration(
         beforeName = {

@@ -14,7 +14,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /**
  * Three members in this JVM. Applications use the data source of member 1 without a pool. That member cannot be killed,
- * so leadership moves to it and away from it in turn.
+ * so a failover is a leadership transfer, alternately to member 1 and away from it.
  */
 final class EmbeddedCluster implements Deployment {
     static final EmbeddedCluster SHARED = new EmbeddedCluster();

@@ -120,7 +120,9 @@ class FlywayIT {
         return flyway().dataSource(application.getBean(DataSource.class));
     }
 
-    /** A migration that runs an action in the middle of its transaction. Flyway reads the version from its name. */
+    /**
+     * A migration that runs an action in the middle of its transaction. Flyway reads the version from the class name.
+     */
     private static final class V1_1__Add_tags extends BaseJavaMigration {
         private final Runnable action;
 

@@ -40,7 +40,8 @@ public final class Metadata extends RocksStateMachine<String, String> {
 
     private static String create(RocksTransaction files, byte[] path, byte[] attributes) {
         if (files.get(path) != null) {
-            files.rollback(); // A failed rename keeps its source.
+            // A failed rename must not delete the source path.
+            files.rollback();
             return "error: the path exists";
         }
         files.put(path, attributes);

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class MetadataTest {
 
-    /** Every second flush starts a compaction in the background. */
+    /** Random requests. RocksDB is configured to start a background compaction after every two flushes. */
     record Requests() implements Workload<String, String> {
         @Override
         public StateMachine<String, String> stateMachine(Place place) {

@@ -4,7 +4,7 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 
-/** An entity with the default generator, which allocates keys from a table in a separate transaction. */
+/** An entity with Hibernate's default id generator, which allocates keys from a table in a separate transaction. */
 @Entity
 public class Coupon {
     @Id

@@ -25,8 +25,8 @@ final class Audit {
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        // Run this check first. The transaction below would release any keys that a dead client still holds, so a later
-        // check would not find those keys.
+        // Run this check first. The transaction below would release any keys that a dead client's transaction still
+        // locks, so a later check would not find those keys.
         awaitIdle();
         Books.Closing closing =
                 conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));

@@ -82,7 +82,10 @@ final class BatchWorkers implements AutoCloseable {
         }
     }
 
-    /** {@return the number of finished batches, including those before the first} Throws if the task has failed. */
+    /**
+     * {@return the number of finished batches} The batches before {@code first} count as finished. Throws if the task
+     * has failed.
+     */
     synchronized long finished() {
         if (failure != null) {
             throw failure instanceof LedgerFailure known ? known : new LedgerFailure("a batch failed: " + failure);

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The scenario of {@code --size}. While transfers run, it fills the hosts with documents, kills and restarts all hosts,
- * verifies the documents, and takes a backup. It then restores the backup onto another cluster and verifies that
- * cluster. Used by one thread.
+ * The scenario that the ledger runs with the option {@code --size}. While transfers run, it fills the hosts with
+ * documents, kills and restarts all hosts, verifies the documents, and takes a backup. It then restores the backup onto
+ * another cluster and verifies that cluster. Used by one thread.
  */
 final class DiskScenario {
     private static final int PROGRESS_TRANSFERS = 10;
@@ -120,7 +120,10 @@ final class DiskScenario {
         }
     }
 
-    /** Writes further documents until the kill, so that some acknowledged ones are only in the journals. */
+    /**
+     * Kills and restarts all hosts. Documents are written until the kill, so that some acknowledged documents are only
+     * in the journals (write-ahead logs) at that moment.
+     */
     private void killAndRestart() throws InterruptedException {
         try (BatchWorkers writers = BatchWorkers.start(batches, 2 * batches, new Documents(client)::write, out)) {
             peaks.sample(source);
@@ -175,7 +178,10 @@ final class DiskScenario {
         }
     }
 
-    /** {@return the violations in restored books, given each teller's transfers before and after the backup} */
+    /**
+     * {@return the violations in the restored accounts and counters} {@code before} and {@code after} hold each
+     * teller's number of transfers before and after the backup.
+     */
     static List<String> checkRestored(Books.Closing restored, Map<String, Long> before, Map<String, Long> after) {
         List<String> wrong = new ArrayList<>();
         if (!restored.total().addsUp()) {

@@ -68,7 +68,10 @@ final class Documents {
         return content;
     }
 
-    /** Scatters the batches over the table, so that all of its ranges grow. */
+    /**
+     * Returns the key prefix of a batch. The prefixes scatter the batches over the table, so that all of its ranges
+     * grow.
+     */
     private static String prefix(long batch) {
         return String.format(Locale.ROOT, "%016x-%d-", new SplittableRandom(batch).nextLong(), batch);
     }

@@ -22,7 +22,8 @@ public final class LedgerClient {
     private static final int TELLERS_MAX = 24;
     private static final int AMOUNT_MAX = 100;
 
-    // One in this many transfers uses the hot account. Transactions across ranges hold its key one after another.
+    // One in this many transfers uses the hot account, which is the most used account. Transactions that span ranges
+    // lock that account's key, so they have to take turns.
     private static final int HOT_ONE_IN = 20;
 
     // One in this many transfers reads the balances before it writes them.

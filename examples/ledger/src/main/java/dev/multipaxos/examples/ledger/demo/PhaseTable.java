@@ -20,7 +20,10 @@ final class PhaseTable {
         this.tally = tally;
     }
 
-    /** Ends the current phase and starts the next. The duration is 0 if the phase had no batches of documents. */
+    /**
+     * Ends the current phase and starts the next. {@code longestBatchMillis} is 0 if the phase had no batches of
+     * documents.
+     */
     void end(String phase, long longestBatchMillis) {
         long nowNanos = System.nanoTime();
         Tally now = tally.get();

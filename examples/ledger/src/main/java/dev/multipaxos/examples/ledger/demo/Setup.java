@@ -8,7 +8,8 @@ import java.util.List;
  *
  * @param hosts the number of hosts
  * @param rate the maximum number of transfers per second, of all clients together
- * @param dataBytes the size of the documents that the hosts will keep on disk, or 0 for ranges in the heap
+ * @param dataBytes the size of the documents that the hosts will keep on disk, or 0 if the hosts keep their data in the
+ *     heap
  */
 record Setup(int hosts, int rate, long dataBytes) {
 
@@ -20,17 +21,26 @@ record Setup(int hosts, int rate, long dataBytes) {
         return isOnDisk() ? 1 : 2;
     }
 
-    /** {@return a load far below the capacity of a range, so that a few splits happen within seconds} */
+    /**
+     * {@return the request rate at which a range splits} It is far below the capacity of a range, so that a few splits
+     * happen within seconds.
+     */
     int splitCallsPerSecond() {
         return Math.max(25, rate / 20);
     }
 
-    /** {@return how long that load must last} The number of ranges can double in this time. */
+    /**
+     * {@return how long the rate of {@link #splitCallsPerSecond} must last before a range splits} The number of ranges
+     * can double in this time.
+     */
     Duration splitAfter() {
         return Duration.ofSeconds(rate > 100 ? 6 : 1);
     }
 
-    /** {@return the library's default size, or less if the data would fill too few ranges} */
+    /**
+     * {@return the size at which a range splits} This is the library's default, or less if the data would otherwise
+     * fill too few ranges.
+     */
     long splitBytes() {
         return Math.min(64 << 20, dataBytes * 3 / 4);
     }
@@ -38,7 +48,8 @@ record Setup(int hosts, int rate, long dataBytes) {
     List<String> javaOptions() {
         return List.of(
                 isOnDisk() ? "-Xmx512m" : "-Xmx256m",
-                // A full collection of a well-filled heap can last longer than the election timeout.
+                // Use G1 for large data, because the serial collector can then pause for longer than the election
+                // timeout.
                 dataBytes >= 64 << 20 ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
                 // The optimizing compiler costs more than it saves in short-lived JVMs that share a few cores.
                 "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
