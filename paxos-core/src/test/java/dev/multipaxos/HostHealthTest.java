@@ -82,7 +82,7 @@ class HostHealthTest {
     }
 
     @Test
-    void a_host_gets_the_disk_and_load_verdicts_of_a_node() {
+    void a_host_reports_disk_and_load_problems_as_a_node_does() {
         assertThat(host.reasons()).isEmpty();
         host.catalog
                 .disk(new DiskSpace(DiskSpace.Level.FULL, 5, ""))
@@ -159,8 +159,12 @@ class HostHealthTest {
         assertThat(safety(hosts).unsafe()).containsOnlyKeys(2, 3);
     }
 
+    /**
+     * A group depends on the host if its only replica is there, if it is moving, or if two of its hosts are connected
+     * only through this host.
+     */
     @Test
-    void a_host_cannot_be_stopped_if_it_has_a_sole_replica_or_a_moving_group_or_links_the_other_hosts() {
+    void a_host_cannot_be_stopped_while_a_group_depends_on_it() {
         List<Host> hosts = cluster(5);
         hosts.get(4).sets = List.of(new ReplicaSet(List.of(5), 1, 0, 0));
         assertThat(safety(hosts).unsafe()).containsOnlyKeys(5);
@@ -175,7 +179,7 @@ class HostHealthTest {
     }
 
     @Test
-    void the_status_of_a_group_keeps_its_numbers_of_replicas_as_text() {
+    void the_replica_counts_of_a_group_survive_a_round_trip_through_text() {
         GroupStatus growing = new GroupStatus(
                 "a",
                 "t",

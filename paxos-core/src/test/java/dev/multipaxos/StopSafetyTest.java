@@ -137,8 +137,9 @@ class StopSafetyTest {
         assertThat(safety().isSafe()).isTrue();
     }
 
+    /** A missing encryption key affects only its own member, but an expired certificate affects all members. */
     @Test
-    void a_missing_key_makes_one_member_unsafe_to_stop_and_an_expired_certificate_makes_all_unsafe() {
+    void a_missing_key_or_an_expired_certificate_makes_stopping_unsafe() {
         cluster(3);
         EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
         member(2).security(new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH));

@@ -3,8 +3,9 @@ package dev.multipaxos.service;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that responds to queries asynchronously, and whose members can send requests to the leader. A node
- * with such a state machine raises the cluster to feature level 8 once every member supports that level.
+ * A state machine that responds to queries asynchronously, and that can send requests from any member to the state
+ * machine on the leader. This needs feature level 8 (see {@code docs/guide/upgrading.md}). A node with such a state
+ * machine raises the cluster to that level once every member supports it.
  *
  * @param <C> the type of commands and requests
  * @param <R> the type of results and responses

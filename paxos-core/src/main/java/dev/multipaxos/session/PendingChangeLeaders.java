@@ -5,9 +5,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on a
- * change for a while after the latest request. If that leader has proposed the change, a later leader may recover the
- * proposal. A withdrawn change may therefore still take effect until each tracked leader has confirmed the withdrawal.
+ * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps trying to propose
+ * a change for a while after the latest request for it. Once the change is proposed, a later leader may find it in
+ * phase 1 and complete it. A change that the caller has withdrawn may therefore still take effect until each tracked
+ * leader has confirmed the withdrawal.
  *
  * <p>Not thread-safe.
  */

@@ -49,9 +49,10 @@ public interface Authorizer {
      * {@link #permits(String, Action)} for requests that address the host or its catalog, and a standalone node calls
      * that method for all requests.
      *
-     * <p>A client can look up a group if it may propose, read or operate, and a listing contains the groups that the
-     * client may operate. A client that may do none of these cannot find out whether the group exists. This method may
-     * therefore be called with a name that no group has.
+     * <p>A client can look up a group by name if it has {@code PROPOSE}, {@code READ} or {@code OPERATE} permission for
+     * that group. A list of groups shows only those for which the client has {@code OPERATE} permission. A client with
+     * none of the three permissions must not find out whether the group exists, so this method may be called with a
+     * name that no group has.
      *
      * <p>The default implementation ignores the group and calls {@link #permits(String, Action)}.
      *

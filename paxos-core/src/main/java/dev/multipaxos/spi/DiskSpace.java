@@ -5,8 +5,8 @@ package dev.multipaxos.spi;
  *
  * @param level how the free space affects the node
  * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if unlimited or unknown
- * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, including the numbers that
- *     determined the level, as well as the setting that those numbers come from; empty if there is no explanation
+ * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, such as the thresholds for
+ *     the free space and the setting that changes them; empty if there is no explanation
  */
 public record DiskSpace(Level level, long usableBytes, String reason) {
 
@@ -17,9 +17,9 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
         /** Free space is running low and an operator should be warned. The node works as usual. */
         LOW,
         /**
-         * The remaining space is reserved for promises and snapshots. The node accepts no values and does not lead
-         * until space is freed. The node still makes promises and responds to messages. It also still casts any vote
-         * that requires no write to the disk.
+         * The disk is nearly full, and the remaining space is reserved for promises and snapshots. Until space is
+         * freed, the node accepts no new values and does not lead. It still makes promises and responds to messages. It
+         * also repeats a vote that is already on its disk, because that needs no write.
          */
         FULL
     }

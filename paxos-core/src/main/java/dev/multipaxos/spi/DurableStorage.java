@@ -162,11 +162,12 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Stores the requirements that a node must meet to open this storage, replacing the previous requirements. At
-     * startup, the node reads the requirements before it reads any record. Once requirements are stored, any version of
-     * the storage implementation that does not support requirements must refuse to open the storage. The method is
-     * called rarely, under the same rules as {@link #append}. The default implementation does not store the
-     * requirements, so a node discovers an unsupported record only when replay reaches that record.
+     * Stores the requirements that a node must meet to open this storage, such as a minimum version of the library.
+     * They replace the previous requirements. At startup, the node reads the requirements before it reads any record.
+     * Once requirements are stored, an older version of the storage implementation that does not know about them must
+     * refuse to open the storage. The method is called rarely, under the same rules as {@link #append}. The default
+     * implementation does not store the requirements, so a node discovers an unsupported record only when replay
+     * reaches that record.
      *
      * @param few the encoded requirements, a few opaque bytes
      * @throws StorageException if the requirements could not be made durable; the storage has then failed, and a crash
@@ -262,10 +263,11 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Deletes a group's obsolete records. A record is obsolete if it touches only slots up to {@code upTo}. A record
-     * that touches no slot is obsolete if it lies before {@code restatedFrom}. Whole segments are deleted in the
-     * background, and the last {@code keepBytes} of the journal are always kept. All appended records, and the new
-     * value of {@link #trimmedUpTo}, are durable before anything is deleted. The method is called under the same rules
-     * as {@link #append}. It waits until one small file has been written, but does not wait for the deletion.
+     * that touches no slot, such as a promise, is obsolete if it lies before {@code restatedFrom}. Whole segments
+     * (journal files) are deleted in the background, and the last {@code keepBytes} of the journal are always kept. All
+     * appended records, and the new value of {@link #trimmedUpTo}, are durable before anything is deleted. The method
+     * is called under the same rules as {@link #append}. It waits until one small file has been written, but does not
+     * wait for the deletion.
      *
      * @param group the group
      * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is

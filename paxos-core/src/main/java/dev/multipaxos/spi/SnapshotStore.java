@@ -234,9 +234,10 @@ public interface SnapshotStore {
     default void remove(int group) throws StorageException {}
 
     /**
-     * Deletes the snapshots of a group that end before a slot, including the newest. The node calls this method when a
-     * state machine's own store covers them, and no other member needs them. An open snapshot stays readable
-     * until its last reader closes. A crash may leave some snapshots undeleted. The default deletes nothing.
+     * Deletes the snapshots of a group that end before a slot, even if no snapshot then remains. The node calls this
+     * method when the state machine's own database already holds the state of these snapshots, and no other member
+     * needs them. An open snapshot stays readable until its last reader closes. A crash may leave some snapshots
+     * undeleted. The default deletes nothing.
      *
      * @param group the group
      * @param slot the lowest slot whose snapshots are kept

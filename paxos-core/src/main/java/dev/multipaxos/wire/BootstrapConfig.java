@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * pipeline windows could let them choose two values for one slot.
  *
  * @param group the group
- * @param alpha the pipeline window, in slots
+ * @param alpha the pipeline window: the maximum number of slots in flight
  * @param valueBytesMax the largest value, in bytes
  * @param frameBytesMax the largest frame, in bytes
  * @param quorumSystem {@code majority}, {@code flexible} or {@link #ZONES}
@@ -35,8 +35,8 @@ public record BootstrapConfig(
     public static final String ZONES = "zones";
 
     /**
-     * The group id of the host catalog: {@code Host} in ASCII. The groups that are listed in the catalog have lower
-     * ids.
+     * The group id of the catalog, the group that lists all groups of a cluster of hosts. The id is {@code Host} in
+     * ASCII, and the listed groups have lower ids.
      */
     public static final int CATALOG = 0x486f7374;
 
@@ -82,8 +82,8 @@ public record BootstrapConfig(
      * @param cluster the source cluster
      * @param slot the last slot of the history
      * @param node the member whose replica was used
-     * @param rescued whether the source cluster lost its majority, in which case the latest values accepted by the
-     *     member {@code node} are treated as chosen
+     * @param rescued whether the source cluster lost its majority. In that case, the latest values that the member
+     *     {@code node} has accepted are treated as chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 

@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
  * request.
  *
  * @param change the id that identifies the request
- * @param base the membership version when the change was first requested
+ * @param base the membership version (the slot of the last change) when this change was first requested
  * @param removed the members to remove
  * @param added the nodes to add
  * @param phase1 the new phase-1 (election) quorum size; 0 for a majority
  * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
  * @param withdrawn whether the request is cancelled; cancelling has no effect if the change is already in the log
  * @param zones whether the new quorums count zones instead of members; null to keep the current setting
- * @param automatic whether the one added node has requested the change itself. The leader then also removes any member
- *     that has the same address
+ * @param automatic whether the change adds a single node that has made the request itself. The leader then also removes
+ *     any member that has the same address as that node
  */
 public record ChangeRequest(
         long change,

@@ -61,7 +61,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     public static final FeatureLevels HOSTS = new FeatureLevels(9, 0, 0, 0);
 
     /**
-     * A member of this level supports automatic joins and the change feed. Neither feature raises the cluster's level.
+     * A member of this level supports automatic joins and the change feed (the stream of executed commands). Using
+     * either feature does not raise the level that the cluster requires of its members.
      */
     public static final FeatureLevels METADATA = new FeatureLevels(10, 0, 0, 0);
 
@@ -112,8 +113,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     }
 
     /**
-     * {@return these levels, with the library level capped} The cap is the level that a node needs in order to read a
-     * {@link Command.Kind#RAISE} command.
+     * {@return a copy whose library level is at most 1} Level 1 is enough to read a {@link Command.Kind#RAISE} command.
+     * The leader adds a higher level only for a feature that needs it.
      */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);

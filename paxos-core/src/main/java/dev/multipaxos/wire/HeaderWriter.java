@@ -8,8 +8,8 @@ import java.util.Arrays;
 /**
  * Writes a head (the length-prefixed Protocol Buffers header of a frame or record), one field at a time. The encoding
  * matches that of the generated classes: zero values are omitted, and the caller must write the fields in ascending
- * order. A message's length is filled in when the message ends, so no sizes are computed in advance. As a result, the
- * JIT compiler has less code to inline wherever a message is sent or stored.
+ * order. A message's length is filled in when the message ends. No code is therefore needed to compute sizes in
+ * advance, and the JIT compiler has less code to inline wherever a message is sent or stored.
  *
  * <p>Not thread-safe.
  */

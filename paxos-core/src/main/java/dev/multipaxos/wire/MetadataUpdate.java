@@ -6,8 +6,11 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 
 /**
- * A change of the library's own replicated metadata. It is logged as a command of a session that can never exist.
- * Earlier versions therefore skip it like any command of an expired session.
+ * A change of the library's own replicated metadata: the assigned node ids, and the cursors. A cursor is a consumer's
+ * named position in the change feed, which is the stream of executed commands.
+ *
+ * <p>The change is logged as a command of a session that can never exist. Earlier versions therefore skip it like any
+ * command of an expired session.
  *
  * @param kind the operation, which defines the meaning of the other components
  * @param name the name of a cursor
@@ -26,7 +29,10 @@ public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, i
     public enum Kind {
         /** Assigns a node id that is greater than {@code number} and than every id assigned before. */
         ASSIGN_ID(1),
-        /** Creates a cursor unless it exists, and sets its limit to {@code number} bytes unless that is 0. */
+        /**
+         * Creates a cursor unless it exists. If {@code number} is not 0, it becomes the maximum amount of log, in
+         * bytes, that is retained for the cursor.
+         */
         OPEN_CURSOR(2),
         /** Moves a cursor forward. */
         COMMIT_CURSOR(3),

@@ -113,7 +113,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_leader_without_proposals_in_the_snapshot_range_stays_leader_and_keeps_its_reads() {
+    void a_leader_stays_leader_and_keeps_its_reads_if_a_snapshot_covers_none_of_its_proposals() {
         missed(5);
         cluster.network.clear();
         cluster.severed = flight -> flight.message() instanceof CatchUpReply;

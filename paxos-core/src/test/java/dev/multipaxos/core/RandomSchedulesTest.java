@@ -39,7 +39,7 @@ class RandomSchedulesTest {
     }
 
     @Test
-    void a_host_may_report_the_leader_as_lost_and_shed_the_log_at_any_time() {
+    void agreement_holds_if_a_host_reports_a_lost_leader_or_evicts_slots_from_memory_at_any_time() {
         run(SEEDS / 4, true);
     }
 

@@ -32,7 +32,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void a_read_is_confirmed_at_its_starting_slot_when_a_quorum_acknowledges_the_same_or_a_later_round() {
+    void a_read_is_confirmed_when_a_quorum_acknowledges_its_round_or_a_later_one() {
         assertThat(startRead(71, 10)).isTrue();
         assertThat(startRead(72, 12)).isTrue();
         assertThat(reads.openRound()).isEqualTo(2);

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a quiescent replica (an idle replica that gets no ticks) behaves as its host requires. */
+/**
+ * Tests the behavior that a host needs from a quiescent replica (an idle replica that gets no ticks). To save memory,
+ * the host asks such a replica to <i>shed</i> its applied slots, which means to evict them from memory.
+ */
 class ReplicaQuiescenceTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);

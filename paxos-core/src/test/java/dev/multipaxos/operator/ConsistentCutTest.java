@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests the rule that only two equal rounds of confirmations prove a consistent state. */
+/**
+ * Tests the search for a consistent cut, which is a state that all groups of a backup had at one moment. In each round,
+ * a quorum of each group confirms the end of its log. Only two equal rounds in a row prove a consistent cut.
+ */
 class ConsistentCutTest {
 
     @Test

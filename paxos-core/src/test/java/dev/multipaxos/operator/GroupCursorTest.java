@@ -6,7 +6,10 @@ import dev.multipaxos.operator.HostPositions.Replica;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when idle replicas confirm the end of a group's log. */
+/**
+ * Tests how a backup finds the end of a group's log from the reports of idle replicas. A replica is idle if it has not
+ * voted after the last slot that it knows to be chosen.
+ */
 class GroupCursorTest {
 
     private static Replica idle(int host, long slot) {

@@ -30,8 +30,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
     // Whether the journal shows that this node has voted, or may have voted in lost records. A vote also counts as
-    // confirmation of the storage id (the identity of the data directory): this version votes only after the id is
-    // confirmed, but earlier versions wrote votes without that confirmation.
+    // proof that the storage id (the identity of the data directory) is confirmed, which means that enough of the other
+    // initial members have recorded the id. This version votes only after the confirmation, and earlier versions voted
+    // without one.
     private boolean voted;
 
     /**
@@ -97,7 +98,10 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return journalMetadata;
     }
 
-    /** {@return the last {@link RestartPoint}; null if there is none, or if a later peer record has superseded it} */
+    /**
+     * {@return the last {@link RestartPoint}; null if there is none, or if the journal shows a later contact with a
+     * peer}
+     */
     @Nullable
     RestartPoint restartPoint() {
         return restartPoint;
@@ -118,8 +122,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
 
     /**
      * {@return whether this data directory must be treated as having voted} That is the case if the journal contains a
-     * vote, has lost records (which may have been votes), or records that the storage id is confirmed (which allowed
-     * the node to vote). It is also the case if the directory holds history from a restore or an installed snapshot.
+     * vote, or has lost records that may have been votes. It is also the case if the journal shows that the storage id
+     * is confirmed, because the node was then allowed to vote. Finally, it is the case if the directory holds history
+     * from a restore or an installed snapshot.
      */
     boolean hasVoted() {
         return restored

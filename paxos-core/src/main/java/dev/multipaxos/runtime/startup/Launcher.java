@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a node or host. If it must first find its cluster, a background thread runs the {@link ClusterDiscovery} and
- * then starts the runtime. Thread-safe.
+ * Starts the runtime of a node or host. A process with an empty data directory may first have to find its cluster. In
+ * that case, a background thread runs the {@link ClusterDiscovery} and then starts the runtime. Thread-safe.
  *
  * @param <T> the type of the runtime
  */

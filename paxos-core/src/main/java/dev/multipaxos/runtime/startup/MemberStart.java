@@ -17,7 +17,8 @@ import java.util.List;
  * @param address the member's advertised address; empty if the member is reached through its host
  * @param zone the member's zone; empty if it has none
  * @param priority the leader priority
- * @param forgetsRefusal whether to start even if the storage records that the other members refused it
+ * @param forgetsRefusal whether to start even if the other members have earlier refused this data directory, and that
+ *     refusal is stored
  * @param cluster the name of the cluster if the member joins automatically; otherwise empty
  */
 public record MemberStart(

@@ -1,13 +1,17 @@
 package dev.multipaxos.runtime.startup;
 
 /**
- * Keeps a member out of the protocol while checks that belong to its start are in progress. Owned by the event loop.
+ * Keeps a node out of the protocol until its startup checks, such as {@link SeedCheck}, have finished. Owned by the
+ * event loop.
  */
 public interface Participation {
-    /** The participation of a member without such checks. */
+    /** The instance for a node that has no such checks, and so takes part from the start. */
     Participation FULL = new Participation() {};
 
-    /** {@return whether the node must not respond to protocol messages yet, unless it is a member} */
+    /**
+     * {@return whether the checks are still running} Meanwhile, a node that is not a member does not respond to
+     * protocol messages.
+     */
     default boolean isPending() {
         return false;
     }

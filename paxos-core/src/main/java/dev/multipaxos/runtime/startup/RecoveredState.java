@@ -25,10 +25,10 @@ public record RecoveredState(
         boolean confirmed) {
 
     /**
-     * {@return the slot up to which chosen values must not be read from the journal} A snapshot that was installed from
-     * another member supersedes the journal's values for the slots that it covers. If the journal has lost records, the
-     * record of such a snapshot may be among them. In that case, this method returns at least the slot up to which the
-     * journal was trimmed.
+     * {@return the slot up to which chosen values must not be read from the journal} When a node installs another
+     * member's snapshot, its own journal may hold votes for values that were never chosen in the snapshot's slots. The
+     * journal normally has a record of the installation. If the journal has lost records, that record may be among
+     * them. This method then returns at least the slot up to which the journal was trimmed.
      */
     public long silentUpTo() {
         return initialSnapshotState.isDamaged()

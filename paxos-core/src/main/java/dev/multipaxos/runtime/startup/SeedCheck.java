@@ -69,7 +69,10 @@ public final class SeedCheck implements Participation {
                 !confirmed && mayStop() && (isAlone || !replica.register().isMember(identity.node()));
     }
 
-    /** This check never stops a host, because a host can hold replicas without being a member of the catalog. */
+    /**
+     * {@return whether a failed check may stop this process} A host (a process that runs many groups) is never stopped,
+     * because it can hold replicas without being a member of the catalog, the group that lists all groups.
+     */
     private boolean mayStop() {
         return identity.group() != BootstrapConfig.CATALOG;
     }

@@ -172,8 +172,9 @@ final class StateRestorer {
     }
 
     /**
-     * Retries an unreadable snapshot if this node is the only member, and so cannot fetch the state from a peer. If the
-     * snapshot is now readable, the start fails with the advice to start again, so that the next start can restore it.
+     * Tries again to read a snapshot whose first read failed, if this node is the only member and so cannot fetch the
+     * state from a peer. If the snapshot is now readable, the start fails with the advice to start again, so that the
+     * next start can restore the snapshot.
      *
      * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
      *     log begins

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
  * leader qualify.
  *
  * <p>There is one exception. A node that missed membership changes may be unable to reach a quorum of its outdated
- * membership. It can then learn of the changes only from a peer outside that membership. Such a peer qualifies if it
- * has no store, or has verified that its store belongs to this cluster. Owned by the event loop.
+ * membership. It can then learn of the changes only from a peer outside that membership. Such a peer qualifies if its
+ * state machine has no database of its own (a store), or if the peer has verified that its store belongs to this
+ * cluster. Owned by the event loop.
  */
 public final class StateSources {
 

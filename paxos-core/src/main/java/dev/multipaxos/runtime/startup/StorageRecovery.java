@@ -277,9 +277,9 @@ public final class StorageRecovery {
     }
 
     /**
-     * Records that the existing data in the state machine's store covers slot 1, as a snapshot would. No journal has a
-     * value for that slot. Other nodes therefore cannot build their state from the log alone. If they could, their
-     * state would lack the existing data.
+     * Imports the data that the state machine's store held before the cluster existed. The data is recorded as if it
+     * were a snapshot of slot 1, so no journal has a value for that slot. Other nodes therefore need a snapshot. If
+     * they could build their state from the log alone, that state would lack the imported data.
      */
     private void recordImport(JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.installed() == 0) {
@@ -331,9 +331,9 @@ public final class StorageRecovery {
     }
 
     /**
-     * Replaces the bootstrap configuration of a node that has never voted (decision 32). The recorded storage ids of
-     * the peers are kept, each with the id of the cluster in which it was recorded. If the original configuration is
-     * restored later, the node therefore still rejects duplicates of those peers.
+     * Replaces the bootstrap configuration of a node that has never voted (see decision 32 in {@code docs/decisions}).
+     * The recorded storage ids of the peers are kept, each with the id of the cluster in which it was recorded. If the
+     * original configuration is restored later, the node therefore still rejects duplicates of those peers.
      */
     private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory. The check
- * runs before any command is applied to the store, and before any record about the store is written.
+ * Verifies at startup that the store (the database) of a {@link DurableStateMachine} belongs to the node's data
+ * directory. The check runs before any command is applied to the store, and before any record about the store is
+ * written.
  *
  * <ul>
  * <li>The binding of a store consists of a storage id and a cluster id. If the store has a binding, these ids must
@@ -76,8 +77,9 @@ final class StoreCheck {
                 ? Kind.EXISTING_DATA
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
         this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
-        // If a store reports a slot but contains none of the library's entries, the application assigned that slot
-        // itself. The slot does not come from another cluster's log.
+        // The library keeps its own entries, such as sessions, in the store. If a store reports a slot but contains
+        // none of these entries, the application assigned that slot itself. The slot does not come from another
+        // cluster's log.
         this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != bootstrapCheck.cluster())) {

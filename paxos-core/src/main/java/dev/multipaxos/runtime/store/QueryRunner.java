@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the queries of one replica on views, with a limit on their concurrency. Thread-safe. */
+/**
+ * Runs the queries of one replica on views (immutable images of its state), and limits how many queries run at once.
+ * Thread-safe.
+ */
 public final class QueryRunner {
 
     /**
@@ -52,8 +55,9 @@ public final class QueryRunner {
     /**
      * Opens a view and queues its query. Apply thread only.
      *
-     * @param mayAnswer returns whether the lease, if the read relies on one, is still held. The view fixes the result,
-     *     so the lease may expire while the query runs
+     * @param mayAnswer returns whether the leader's lease, if the read relies on one, is still held. It is called right
+     *     after the view is opened. The view never changes, so it does no harm if the lease expires while the query
+     *     runs
      * @return false if the read must be retried
      */
     public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayAnswer, Receiver<T> receiver) {
@@ -76,8 +80,8 @@ public final class QueryRunner {
     }
 
     /**
-     * Removes and returns the expired queries, so that their views can be closed. These queries no longer count against
-     * the request budget, so their open views could otherwise accumulate while a slow query runs.
+     * Removes and returns the queries whose calls have ended, so that their views can be closed. The limit on pending
+     * requests no longer counts these queries, so their open views could otherwise accumulate while a slow query runs.
      */
     private synchronized List<Pending<?>> takeExpired() {
         if (waiting.size() < purgeAt) {

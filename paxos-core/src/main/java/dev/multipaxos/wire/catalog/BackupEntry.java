@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One entry in a backup of hosts. The entries of all groups form a single sequence, in which a group's data follows the
- * {@link Listing} that adds the group. Groups are identified by their ids in the catalog.
+ * One entry in a backup of a cluster of hosts, which are processes that run many groups. The entries of all groups form
+ * a single sequence, in which a group's data follows the {@link Listing} that adds the group. Groups are identified by
+ * their ids in the catalog, the group that lists all groups.
  */
 public sealed interface BackupEntry {
 
@@ -15,7 +16,7 @@ public sealed interface BackupEntry {
      * Changes the list of groups.
      *
      * @param at the catalog's slot, log time, feature levels and membership after the change
-     * @param changed the groups that were added or changed, and all hosts if any host has changed
+     * @param changed the groups that were added or changed. If any host has changed, it also lists all hosts
      * @param removed the ids of the groups that were removed
      * @param unknownSinceMillis 0 if the change happened at the log time in {@code at}. Otherwise the entry combines
      *     changes that happened at unknown moments between this time and the log time
@@ -33,8 +34,8 @@ public sealed interface BackupEntry {
     record Slots(int group, Bytes logPart) implements BackupEntry {}
 
     /**
-     * Precedes a snapshot or a removal that interrupts a group's log. The earlier entries contain every command that
-     * the group acknowledged before {@code completeMillis}.
+     * Marks a gap in the backup of a group's log. A snapshot or the removal of the group follows. The earlier entries
+     * contain every command that the group acknowledged before {@code completeMillis}.
      */
     record Gap(int group, long completeMillis) implements BackupEntry {}
 

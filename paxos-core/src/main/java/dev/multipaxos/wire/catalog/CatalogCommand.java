@@ -17,8 +17,9 @@ public sealed interface CatalogCommand {
     /**
      * Creates a group with this name on {@code replicas} hosts.
      *
-     * @param isDefault whether the application has specified no number. {@code replicas} is then the number of hosts,
-     *     up to the default number, and the group grows when hosts join. Format 1 ignores this field
+     * @param isDefault whether the application has not specified a number of replicas. In that case, {@code replicas}
+     *     is the default number, or the number of hosts if that is lower, and the group grows when hosts join. Format 1
+     *     of the catalog ignores this field
      * @param seed the data that the group starts with. A seed requires format 2
      */
     record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault, GroupEntry.Seed seed)

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog's entry for a group.
+ * A group's entry in the catalog, which lists all groups and the hosts that run their replicas.
  *
  * @param id the group id, which is never reused
  * @param type the name of the group's type
@@ -54,15 +54,16 @@ public record GroupEntry(
     public static final int REPLICAS_MAX = 9;
 
     /**
-     * The value of {@code replicas} if the wanted number is unknown. This applies to a group that was created in format
-     * 1 with fewer replicas than the default. The application may have requested that size, or there may have been too
-     * few hosts.
+     * The value of {@code replicas} if the wanted number is unknown. Format 1 of the catalog did not store that number.
+     * If a group from that time has fewer replicas than the default, the application may have requested that size, or
+     * there may have been too few hosts.
      */
     public static final int UNSTATED = 0;
 
     /**
-     * A change of a group's hosts, which is also called a move. A request that arrives before the change is complete
-     * amends the change. The group's log may then contain the configuration of any of these requests.
+     * A change of a group's hosts, which is also called a move. If another move is requested before the change is
+     * complete, the new request amends the change. The group's log may then contain the membership that any of these
+     * requests asked for.
      *
      * @param number the id of the membership change that carries out the latest request; 0 if there is no change
      * @param formerHosts the hosts before the first request, ascending
@@ -82,9 +83,8 @@ public record GroupEntry(
     /**
      * One assignment of a group's replica to a host.
      *
-     * @param member the member id, computed as host id + 10,000 × moves. Here, moves is the number of times that the
-     *     group has been moved, including the move that created this placement. Member ids are never reused, but with
-     *     this formula a group can return to an earlier host under a new member id
+     * @param member the replica's member id in the group, which is host id + 10,000 × {@link #moves()}. Member ids are
+     *     never reused, so the formula gives a new id to a replica that returns to an earlier host
      * @param number the number that identifies the placement in the host's data directory; it is unique on that host
      * @param leaving whether the placement is deleted once the change in progress is complete
      */
@@ -104,7 +104,7 @@ public record GroupEntry(
             return hostOf(member);
         }
 
-        /** {@return how many times the group had been moved when this placement was created} */
+        /** {@return how many times the group had been moved, including the move that created this placement} */
         public int moves() {
             return member / IDS;
         }

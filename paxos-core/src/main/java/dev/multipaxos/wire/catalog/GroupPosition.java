@@ -9,13 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes where the log of one replica ends. A host reports this to a backup without waking the group.
+ * Describes where the log of one replica ends. A host reports this position to a running backup, without waking the
+ * group if it is quiescent.
  *
  * @param group the group's id
  * @param chosenUpTo the last slot that the replica knows to be chosen
- * @param idleQuorum the size of a phase-1 quorum if the replica is idle, and otherwise 0. Idle means that the replica
- *     is a voter of the next slot and has accepted no value after {@code chosenUpTo}. If a phase-1 quorum of idle
- *     replicas reports the same slot, no later slot was chosen before they were asked
+ * @param idleQuorum the size of a phase-1 quorum if the replica is idle, and otherwise 0. A replica is idle if it may
+ *     vote in the next slot and has accepted no value after {@code chosenUpTo}. If a phase-1 quorum of idle replicas
+ *     reports the same slot, the backup knows that no later slot had been chosen when it asked them
  */
 public record GroupPosition(int group, long chosenUpTo, int idleQuorum) {
 

@@ -3,7 +3,7 @@ package dev.multipaxos.wire.catalog;
 import java.util.List;
 
 /**
- * The catalog's entry for a host.
+ * A host's entry in the catalog, which lists all groups and the hosts that run their replicas.
  *
  * @param id the host id
  * @param storageId the host's permanent storage id; 0 if the host was retired before it reported one
@@ -21,7 +21,10 @@ public record HostEntry(
 
     /** The kind of replicas that a host keeps. */
     public enum Role {
-        /** The host has not reported its role and its zone to a catalog of format 2. It counts as a full host. */
+        /**
+         * The role is unknown, because the host has not reported it since the catalog was upgraded to format 2. The
+         * host counts as {@link #FULL}.
+         */
         UNKNOWN,
         /** The host runs the state machines of its groups. */
         FULL,

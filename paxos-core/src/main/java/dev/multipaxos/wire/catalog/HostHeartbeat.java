@@ -29,7 +29,7 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      * @param position the position up to which the host's journal is durable
      * @param number the sequence number of this heartbeat since the host started
      * @param inTouch the hosts with which the sender exchanges heartbeats in both directions, ascending
-     * @param load the total weight of the groups that the sender leads
+     * @param load the sender's load from the groups that it leads, which the hosts use to balance leadership
      * @param able whether the sender's disk is healthy enough for the sender to lead groups
      */
     public record Sender(

@@ -11,7 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the data that an operator uploads to a replica of a restored group. Parts are sent one at a time.
+ * A part of the data that an operator uploads to a host when restoring a group from a backup. The host's replica of the
+ * group starts from this data. Parts are sent one at a time.
  *
  * @param digest the digest of the group's {@link GroupEntry.Seed}
  * @param upload a random number that identifies one attempt to upload the data

@@ -59,8 +59,8 @@ public sealed interface ClientMessage {
         /** The request was definitely not executed, because the member's queues are full. */
         OVERLOADED,
         /**
-         * The command was definitely not executed, because its sequence number exceeds the session's lowest pending
-         * sequence number by more than the session window.
+         * The command was definitely not executed, because its sequence number is too far ahead of the lowest pending
+         * sequence number of its session.
          */
         OUTSIDE_WINDOW,
         /**
@@ -135,8 +135,8 @@ public sealed interface ClientMessage {
         }
 
         /**
-         * {@return a notice that a query is still running} The notice has the negated id, so clients of earlier
-         * versions ignore it like a late response.
+         * {@return a notice that a query is still running} The notice carries the query's id with a minus sign. Clients
+         * of earlier versions find no query with that id, and ignore the notice like a late response.
          */
         public static QueryResult stillRunning(long query) {
             return new QueryResult(-query, Status.UNKNOWN, Bytes.EMPTY);
@@ -158,10 +158,10 @@ public sealed interface ClientMessage {
     record Describe(long id) implements ClientMessage {}
 
     /**
-     * Asks a node whether it belongs to a cluster. The response is a {@link Discovered}, or a {@link Description} from
-     * an earlier version.
+     * Asks a node whether it belongs to a cluster. The response is a {@link Discovered}. A node that runs an earlier
+     * version responds with a {@link Description} instead.
      *
-     * @param wantsId whether the responder should have the log assign a node id to the sender
+     * @param wantsId whether the sender asks for a node id. The responder then proposes a command that assigns one
      */
     record Discover(boolean wantsId) implements ClientMessage {}
 
@@ -280,8 +280,8 @@ public sealed interface ClientMessage {
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, or empty. The description is set if this member
-     *     could not accept commands even if it were the leader, and knows of no other member that could
+     * @param diskFull a human-readable description of the full disks, or empty. It is set if disks are so full that
+     *     this member could not accept commands even as the leader, and it knows of no other member that could
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**
@@ -316,9 +316,9 @@ public sealed interface ClientMessage {
          */
         READ_INDEX,
         /**
-         * Finish the key rotation. In the request, {@code slot} is a token that identifies the rotation, and {@code
-         * bytes} is the rotation's deadline in milliseconds. The response is {@code UNKNOWN} until the rotation has
-         * ended.
+         * Finish the rotation of the encryption keys. In the request, {@code slot} is a number that identifies the
+         * rotation, and {@code bytes} is the rotation's deadline in milliseconds. The response is {@code UNKNOWN} until
+         * the rotation has ended.
          */
         ROTATE_KEYS
     }
@@ -399,8 +399,8 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * The response to {@link Locate}. A response that reports that the group does not exist is up to date. Any other
-     * response may be out of date.
+     * The response to {@link Locate}. If the response says that the group does not exist, that information is up to
+     * date. Any other response may be out of date.
      *
      * @param id the request id
      * @param group the group id; 0 if, at some moment after the request arrived, no group had that name
@@ -460,7 +460,7 @@ public sealed interface ClientMessage {
 
     /** An admin operation of a host as a whole. */
     enum HostTask {
-        /** Return the positions of the replicas of the groups whose ids are greater than {@code number}. */
+        /** Return the log position of this host's replica of each group whose id is greater than {@code number}. */
         POSITIONS,
         /** Propose no values in any group for {@code number} milliseconds; 0 ends the pause. */
         PAUSE,
@@ -475,7 +475,10 @@ public sealed interface ClientMessage {
         SEED,
         /** Return a {@link GroupPage} of the groups whose ids are greater than {@code number}. */
         LIST_GROUPS,
-        /** Transfer the leadership of all groups to other hosts for {@code number} seconds; 0 ends the drain. */
+        /**
+         * Drain the host for {@code number} seconds: transfer the leadership of all its groups to other hosts. The
+         * value 0 ends the drain.
+         */
         DRAIN,
         /** Move the replica of {@code group} from {@code host} to the host {@code number}. */
         MOVE,
@@ -488,10 +491,10 @@ public sealed interface ClientMessage {
         /** Move all groups off {@code host}, and remove that host from the cluster. */
         RETIRE,
         /**
-         * Return the state of the change whose ticket is {@code number}. The five tasks above start such a change.
-         * While it runs, the status is {@code UNKNOWN}, {@code slot} is the ticket, and {@code bytes} is the number of
-         * moves in progress. It ends with {@code OK}, with {@code REFUSED} if it was not executed, or with {@code
-         * QUERY_FAILED} if its outcome is unknown.
+         * Return the state of a change that one of the five tasks above has started. {@code number} is the ticket that
+         * identifies the change. While the change runs, the response has the status {@code UNKNOWN}, the ticket in
+         * {@code slot}, and the number of moves in progress in {@code bytes}. The final status is {@code OK},
+         * {@code REFUSED} if the change was not executed, or {@code QUERY_FAILED} if its outcome is unknown.
          */
         POLL
     }

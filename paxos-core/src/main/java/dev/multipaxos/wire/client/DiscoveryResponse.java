@@ -25,10 +25,11 @@ public sealed interface DiscoveryResponse {
      *
      * @param cluster the stored name, or the configured name if none is stored
      * @param view the responder's identity and its view of the membership
-     * @param votes whether the responder has passed the bootstrap barrier
+     * @param votes whether the responder may vote. An initial member must first wait until a majority of the other
+     *     initial members have recorded its storage id (the identity of its data directory)
      * @param met the initial members whose storage id the responder knows
      * @param connected the members to which the responder is connected
-     * @param assigned the node id that the log has assigned to the sender, or 0
+     * @param assigned the node id that the cluster has assigned to the requesting node, or 0
      * @param problem why no id was assigned although one was requested; otherwise empty
      */
     record Initialized(

@@ -10,7 +10,8 @@ import dev.multipaxos.wire.proto.MetadataProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the change feed.
+ * A request to the change feed, which is the stream of executed commands. A cursor is a consumer's named position in
+ * the feed, and the members retain the log from that position on.
  *
  * @param update the update of a cursor; null for any other request
  * @param slot the slot from which to read; 0 to get only the cursors and the end of the log

@@ -47,8 +47,8 @@ public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
     }
 
     /**
-     * {@return whether earlier library versions do not support this kind of read} A member that runs such a version is
-     * sent a linearizable read instead.
+     * {@return whether earlier library versions do not support this kind of read} If a member runs such a version, the
+     * client sends it a linearizable read instead.
      */
     public boolean isOfLevelReads() {
         return guarantee == Guarantee.QUORUM || afterSlot != 0 || ageNanos != 0;

@@ -64,7 +64,8 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender; a repeated request keeps its id
      * @param payload the request, encoded like a command
-     * @param isFeed whether the request is instead for a part of the change feed that the sender lacks
+     * @param isFeed whether the request instead asks for a part of the change feed (the stream of executed commands)
+     *     that the sender does not have
      */
     record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
         /** Creates a request for the state machine. */
@@ -129,8 +130,8 @@ public sealed interface ControlMessage {
     record SnapshotGone(SnapshotId id) implements ControlMessage {}
 
     /**
-     * A request for a snapshot, which a witness sends in order to trim its journal. The response, if any, is a {@link
-     * SnapshotOffer}.
+     * Asks for a snapshot. A witness (a member without a state machine) cannot take snapshots, so it needs another
+     * member's snapshot before it can trim its journal. The response, if any, is a {@link SnapshotOffer}.
      *
      * @param fromSlot a slot that the snapshot must include
      */
@@ -181,8 +182,8 @@ public sealed interface ControlMessage {
     }
 
     /**
-     * Asks whether the receiver has durably recorded the sender's storage id. An initial member repeats the request
-     * until enough peers confirm.
+     * Asks whether the receiver has durably recorded the sender's storage id, which identifies its data directory. An
+     * initial member may not vote until enough peers have confirmed this, and repeats the request until then.
      */
     record PinRequest() implements ControlMessage {}
 

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param isStale whether the snapshot was taken without the confirmation of a quorum
  * @param instanceId the cluster's {@link InstanceId}
  * @param encryption the encryption parameters; null if the content is not encrypted
- * @param group the name of the only group in a backup of hosts; empty if the backup covers the whole cluster
+ * @param group the group's name, if the backup holds only one group of a cluster of hosts; empty if the backup covers
+ *     the whole cluster
  */
 public record BackupHeader(
         boolean isLog,
@@ -116,8 +117,8 @@ public record BackupHeader(
     }
 
     /**
-     * {@return whether the file belongs to a backup of hosts} Such a file contains the entries of many groups, and each
-     * of its slot numbers identifies a batch of entries.
+     * {@return whether the file belongs to a backup of hosts (processes that run many groups)} Such a file contains the
+     * entries of many groups. Its slot numbers count batches of these entries, and not the slots of any group.
      */
     public boolean isOfHosts() {
         return founding.group() == BootstrapConfig.CATALOG;

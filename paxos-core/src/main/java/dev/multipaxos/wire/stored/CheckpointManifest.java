@@ -14,12 +14,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The list of a checkpoint's files. In a snapshot, the manifest takes the place of the application's data. It is
- * followed by the contents of the files, in order, and by {@link #TRAILER}.
+ * The list of a checkpoint's files. A checkpoint is a snapshot that consists of the files of a state machine's
+ * database. In the snapshot's bytes, the manifest takes the place of the application's data. It is followed by the
+ * contents of the files, in order, and by {@link #TRAILER}.
  */
 public record CheckpointManifest(List<Item> files) {
 
-    /** The end of a checkpoint. A receiver always fetches it, so the sender learns that the transfer is complete. */
+    /**
+     * The last bytes of a checkpoint. A receiver skips the files that it already has, but always fetches these bytes,
+     * so that the sender learns that the transfer is complete.
+     */
     public static final Bytes TRAILER = Bytes.utf8("PXCE");
 
     private static final int MAGIC = 0x50584350; // PXCP

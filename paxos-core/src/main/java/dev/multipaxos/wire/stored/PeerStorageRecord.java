@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     wrote the record
  * @param cluster the cluster in which the peer was contacted; 0 if the record was written by an earlier version, which
  *     knew only one cluster
- * @param restartToken the token of the peer's {@link RestartPoint} at that boot count; 0 if it is not known
+ * @param restartToken the random number in the peer's {@link RestartPoint} at that boot count; 0 if it is not known
  * @param ownRestartPoint the restart point of this member's own data directory; null in a record that was written on
  *     contact with the peer
  */

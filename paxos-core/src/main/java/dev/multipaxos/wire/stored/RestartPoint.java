@@ -6,9 +6,9 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a data directory had when its node first restarted after the node's most recent contact with a peer.
- * Peers use the restart point to detect a stale copy of the directory. The boot count (the number of starts) and the
- * journal position are not sufficient for this, because every start raises both numbers. A stale copy that is started
+ * The boot count (the number of starts) and journal position of a data directory, as of the first start after the node
+ * last had contact with a peer. Peers use the restart point to detect a stale copy of the directory. The current boot
+ * count and position are not sufficient for this, because every start raises both numbers. A stale copy that is started
  * often enough therefore has higher numbers than the original. The restart point, in contrast, is not changed by
  * further starts without peer contact.
  *

@@ -5,14 +5,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A named position in the change feed. The members keep their journals from that position on.
+ * A consumer's named position in the change feed, which is the stream of executed commands. The members keep their
+ * journals from that position on, up to a size limit.
+ *
+ * <p>The size of the log after the cursor is measured in steps of a sixteenth of the limit. Each time the log has grown
+ * by another step, the current slot is recorded as a <i>mark</i>.
  *
  * @param name the name
  * @param id distinguishes the cursor from a deleted one with the same name
  * @param slot the slot of the first command that the consumer has not committed
  * @param index the index of that command within its slot
- * @param retainedBytesMax the amount of log after which the cursor stops keeping the journal
- * @param marks the latest slots at which the log after the cursor had grown by another {@link #stepBytes}
+ * @param retainedBytesMax the limit. If more log than this follows the cursor, the journals are no longer kept for it
+ * @param marks the most recent marks that the cursor has not passed yet
  */
 public record StoredCursor(String name, long id, long slot, int index, long retainedBytesMax, List<Long> marks) {
     private static final int STEPS = 16;
@@ -22,7 +26,10 @@ public record StoredCursor(String name, long id, long slot, int index, long reta
         return retainedBytesMax / STEPS + 1;
     }
 
-    /** {@return whether the log after the cursor is within the limit} The first mark may end a partial step. */
+    /**
+     * {@return whether the log after the cursor is within the limit} As many marks as steps are allowed, because the
+     * log between the cursor and the first mark may be less than a full step.
+     */
     public boolean retains() {
         return marks.size() <= STEPS;
     }

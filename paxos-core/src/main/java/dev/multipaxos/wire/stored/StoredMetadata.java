@@ -12,7 +12,7 @@ import java.util.List;
  * The library's replicated metadata, as a snapshot or a state machine's own store holds it.
  *
  * @param lastNodeId the last node id that the log has assigned, or 0
- * @param cursors the cursors of the change feed
+ * @param cursors the positions of the consumers of the change feed, which is the stream of executed commands
  * @param skippedFrom the first slot from which {@code skipped} is complete; 0 if there is no list
  * @param skipped the commands that are in the log but were not executed, in log order
  */

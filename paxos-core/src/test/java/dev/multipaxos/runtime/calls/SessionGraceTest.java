@@ -36,8 +36,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests session expiry after outages, on a single leader with the real batcher and session table. The test controls the
- * clocks, the disk and the apply thread.
+ * Tests that an outage does not make sessions expire. After an outage, the leader renews the sessions with keep-alives
+ * before it lets log time catch up. The test runs a single leader with the real batcher and session table, and controls
+ * the clocks, the disk and the apply thread.
  */
 class SessionGraceTest {
     private static final int IDS_PER_BATCH = 10;

@@ -7,6 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the window that limits how many groups of a host have a new slot in flight. Each such group holds a place in
+ * the window.
+ */
 class ProposalWindowTest {
     private static final int PLACES = 32;
     private static final long T = Timing.defaults().electionTimeout().toNanos();

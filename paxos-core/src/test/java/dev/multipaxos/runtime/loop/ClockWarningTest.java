@@ -13,7 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Tests when the clock of a hosted group warns. The host reads that clock only while the group is awake. */
+/**
+ * Tests when a group on a host warns that the wall clock disagrees with log time. The host reads the clock for the
+ * group only while the group is awake (not quiescent).
+ */
 class ClockWarningTest {
 
     private static final long HOUR = 3_600_000;
@@ -85,7 +88,7 @@ class ClockWarningTest {
     }
 
     @Test
-    void a_group_that_a_busy_host_checks_long_after_each_command_does_not_warn_when_it_leads() {
+    void a_group_does_not_warn_merely_because_a_busy_host_checks_its_clock_late() {
         for (int i = 0; i < 5; i++) {
             stamps.add(now);
             executed++;

@@ -168,7 +168,7 @@ class MailboxTest {
     }
 
     @Test
-    void queued_and_drained_frames_share_the_limit_of_a_part() {
+    void queued_and_drained_frames_share_the_limit_for_their_kind_of_traffic() {
         add(Part.MEMBERS, 150);
         mailbox.drain();
         assertThat(add(Part.MEMBERS, 150)).isTrue();

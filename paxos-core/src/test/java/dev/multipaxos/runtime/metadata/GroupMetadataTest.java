@@ -10,6 +10,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the library's replicated metadata: assigned node ids, and cursors. A cursor is a consumer's position in the
+ * stream of executed commands, and retains the log from there on. Skipped commands are those that are in the log but
+ * were not executed.
+ */
 class GroupMetadataTest {
     private final GroupMetadata metadata = new GroupMetadata();
 

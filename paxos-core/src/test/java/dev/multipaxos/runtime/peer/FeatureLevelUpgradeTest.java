@@ -109,7 +109,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void services_are_enabled_once_the_leader_has_one_and_all_members_support_them() {
+    void request_services_are_enabled_once_the_leader_has_one_and_all_members_support_them() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);
         known.raise("The test", FeatureLevels.EVENTS);
         NodeIdentity own = identity(1, 1, FeatureLevels.SERVICES);
@@ -134,8 +134,9 @@ class FeatureLevelUpgradeTest {
                 .hasMessageContaining("the cluster has moved to level 8");
     }
 
+    /** The feature level for request services also enables timers, which need the same version on all members. */
     @Test
-    void services_wait_for_the_application_version_of_the_leader_because_their_level_enables_timers() {
+    void request_services_are_not_enabled_until_all_members_run_the_leaders_application_version() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0);
         FeatureLevelUpgrade serving = featureLevelUpgrade(own);
         serving.wantServices();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Retention;
 import org.junit.jupiter.api.Test;
 
+/** Tests the limit on how much of the journal is retained for members that are receiving a snapshot. */
 class JournalHoldTest {
     private static final Retention RETENTION =
             Retention.defaults().withSnapshotEveryBytes(1_000).withKeepBytes(500);

@@ -274,6 +274,7 @@ class OwnSnapshotsTest {
         assertThat(node.taken).containsExactly(6L, 7L);
     }
 
+    /** The verification period is the time for which a new snapshot stays unverified, so that the log is kept. */
     @Test
     void trims_covered_by_a_durable_store_do_not_shorten_the_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new JournalMetadata(), new Stored());

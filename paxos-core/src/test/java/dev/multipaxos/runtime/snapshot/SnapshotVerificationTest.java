@@ -14,7 +14,12 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that the log is kept while a snapshot is unverified, that is, not yet known to be restorable. */
+/**
+ * Tests that the log is kept while a snapshot is unverified, that is, not yet known to be restorable. A new snapshot
+ * stays unverified until the journal has grown by a certain amount, which is called the verification period. The
+ * snapshot is then promoted (marked as verified), and the log is trimmed. In these tests the period is 1,500 bytes, or
+ * 5,500 bytes while it is in doubt whether the state machine can restore its snapshots.
+ */
 class SnapshotVerificationTest {
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
@@ -33,8 +38,9 @@ class SnapshotVerificationTest {
         assertThat(node.trimmedUpTo()).isEqualTo(20);
     }
 
+    /** The second snapshot is promoted at once, although the node has never restored a snapshot. */
     @Test
-    void before_any_restore_only_the_first_snapshot_has_a_long_verification_period() throws Exception {
+    void the_first_snapshot_of_a_new_node_stays_unverified_for_the_long_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         assertUnverifiedFor(node, 5_500);
         node.snapshotAt(21);
@@ -100,8 +106,9 @@ class SnapshotVerificationTest {
         assertThat(node.trims).isEmpty();
     }
 
+    /** The state machine has read the whole peer snapshot, so the next snapshot gets the short period. */
     @Test
-    void a_completely_read_peer_snapshot_proves_that_restore_works_despite_an_earlier_failure() throws Exception {
+    void a_successful_restore_of_a_peer_snapshot_cancels_the_effect_of_an_earlier_failed_restore() throws Exception {
         store.dismissed = true;
         store.restoreFailed = true;
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -109,8 +116,9 @@ class SnapshotVerificationTest {
         assertUnverifiedFor(node, 1_500);
     }
 
+    /** The state may be incomplete, because the state machine did not read the last byte of the peer's snapshot. */
     @Test
-    void a_possibly_incomplete_state_is_not_snapshotted_during_the_verification_period() throws Exception {
+    void after_a_restore_that_left_bytes_unread_no_snapshot_is_taken_during_the_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.snapshots().onInstalled(new Snapshots.View(12, 77, 1));
         node.snapshotAt(20);
@@ -160,8 +168,9 @@ class SnapshotVerificationTest {
         assertThat(store.openReaders).isZero();
     }
 
+    /** The snapshot of slot 5 was installed from a peer, so this node's log never had the slots up to 5. */
     @Test
-    void a_partly_read_snapshot_is_promoted_if_the_log_never_contained_the_covered_slots() throws Exception {
+    void a_partly_read_snapshot_is_promoted_if_the_log_cannot_replace_it() throws Exception {
         SnapshottingNode node = startedInPart(5);
         assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
         assertThat(node.trimmedUpTo()).isEqualTo(5);
@@ -169,8 +178,7 @@ class SnapshotVerificationTest {
 
     @Test
     @Timeout(60)
-    void an_unverified_snapshot_is_written_only_after_the_journal_records_the_covered_slots_as_chosen()
-            throws Exception {
+    void a_snapshot_is_written_only_after_the_journal_marks_its_slots_as_chosen() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.executeUpTo(5);
         node.recordChosenUpTo(4);

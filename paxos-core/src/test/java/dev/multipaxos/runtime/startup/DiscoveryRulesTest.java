@@ -17,7 +17,10 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The decision of the empty node at {@code a:1}, for each combination of states of the two other nodes. */
+/**
+ * Tests whether a node with an empty data directory bootstraps a cluster, joins one or waits. The node is at
+ * {@code a:1}, and each case gives the states of the two other nodes.
+ */
 class DiscoveryRulesTest {
     private static final BootstrapConfig RECORD =
             BootstrapCheck.record(1, Membership.of("1=a:1", "2=a:2", "3=a:3"), Limits.defaults());
@@ -64,7 +67,7 @@ class DiscoveryRulesTest {
         "met votes leads, down, Join",
         "met votes leads, foreign, Join"
     })
-    void a_node_takes_an_initial_id_only_if_that_id_cannot_have_voted(String second, String third, String expected)
+    void an_initial_members_id_is_taken_only_if_it_cannot_have_voted(String second, String third, String expected)
             throws WireException {
         DiscoveryRules.Decision decision = new DiscoveryRules(
                         1,

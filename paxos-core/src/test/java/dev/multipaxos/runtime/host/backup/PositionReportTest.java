@@ -12,7 +12,10 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.catalog.GroupPosition;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a replica tells a backup that it is idle. */
+/**
+ * Tests when a replica reports itself to a backup as idle, which means that it has not voted after the last slot that
+ * it knows to be chosen.
+ */
 class PositionReportTest {
     private static final Ballot BALLOT = new Ballot(1, 2);
 

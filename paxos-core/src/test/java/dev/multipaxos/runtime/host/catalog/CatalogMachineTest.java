@@ -39,7 +39,10 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** Tests the rules of format 2 of the catalog, and the switch to that format. */
+/**
+ * Tests the catalog, which lists all groups and places their replicas on hosts. The tests cover format 2, which adds
+ * zones, witnesses and resizing, and the upgrade to that format.
+ */
 class CatalogMachineTest {
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
@@ -167,7 +170,7 @@ class CatalogMachineTest {
     // ---- sizes
 
     @Test
-    void creating_a_group_again_succeeds_only_with_its_number_of_replicas_or_with_none() {
+    void creating_an_existing_group_fails_if_a_different_number_of_replicas_is_requested() {
         bootstrap("", "", "");
         int id = done(new Create("t", "g", 2, heard));
 
@@ -295,8 +298,9 @@ class CatalogMachineTest {
         assertThat(apply(new Move("g", 4, 3)).refusal()).contains("host 3 is retired");
     }
 
+    /** A moving group returns to the host that has its data, and a growing group keeps its former size. */
     @Test
-    void retiring_the_target_returns_a_group_to_the_host_that_has_its_data_or_ends_its_growth() {
+    void retiring_a_host_cancels_the_changes_that_would_add_a_replica_to_it() {
         bootstrap("", "", "", "", "");
         create("moving");
         done(new Create("t", "growing", 4, List.of(1, 2, 3, 5)));
@@ -368,7 +372,7 @@ class CatalogMachineTest {
     }
 
     @Test
-    void a_create_waits_for_a_joining_host_rather_than_crowd_a_zone() {
+    void creating_a_group_waits_for_a_joining_host_instead_of_putting_too_many_replicas_in_one_zone() {
         bootstrap("a", "a", "b");
 
         assertThat(apply(new Create("t", "g", 3, List.of(1, 2, 3, 4))).passing())
@@ -417,8 +421,8 @@ class CatalogMachineTest {
     // ---- random logs
 
     /**
-     * The checksum pins the behavior of format 2. Hosts of different versions execute the same log, so a change that
-     * alters the checksum needs a new format.
+     * The checksum detects any change in the behavior of format 2. Hosts of different versions execute the same log, so
+     * a change that alters the checksum needs a new format.
      */
     @Test
     void random_logs_keep_the_rules_and_always_give_the_same_states() throws IOException {

@@ -32,7 +32,7 @@ class LogTailTest {
     }
 
     @Test
-    void slots_that_the_tail_does_not_cover_are_left_to_the_journal() {
+    void the_tail_returns_no_slots_that_it_lacks_so_that_they_are_read_from_the_journal() {
         add(10, "again");
         add(11, "a");
         add(13, "c");

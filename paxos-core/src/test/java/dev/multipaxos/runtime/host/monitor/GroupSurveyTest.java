@@ -113,7 +113,7 @@ class GroupSurveyTest {
     }
 
     @Test
-    void only_groups_that_open_after_a_restart_make_the_host_unready_and_only_for_a_minute() {
+    void opening_groups_make_the_host_unready_only_after_a_restart_and_only_for_a_minute() {
         Consumer<Group> opening = group -> group.state = State.OPENING;
         Consumer<Group> recent = opening.andThen(group -> group.age = 59);
 
