@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the state of one host. A report lists a limited number of groups, the least healthy and the busiest first.
- * For reports, the groups are inspected at most twice a second, however many browsers poll. A health probe inspects the
- * groups each time. Inspection never wakes a quiescent group. Thread-safe.
+ * Reports the state of one host. A report lists a limited number of groups, starting with the least healthy and the
+ * busiest. However many browsers request reports, the groups are inspected at most twice a second. A health probe, in
+ * contrast, always inspects the groups. An inspection never wakes a quiescent group. Thread-safe.
  */
 final class HostView implements ProcessView {
 
@@ -98,7 +98,7 @@ final class HostView implements ProcessView {
         Survey survey = survey();
         HostStatus status = survey.status();
         String search = query.search().toLowerCase(Locale.ROOT);
-        // The group with exactly this name comes first, because the list might otherwise end before it.
+        // The list is limited, so a group whose name equals the search text comes first. Otherwise it might be cut off.
         List<Row> matches = search.isEmpty()
                 ? survey.rows()
                 : survey.rows().stream()

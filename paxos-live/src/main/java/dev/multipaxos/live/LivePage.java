@@ -101,7 +101,8 @@ public final class LivePage implements AutoCloseable {
     private PageServer.@Nullable Reply find(PageServer.Request request) {
         return switch (request.path()) {
             case "/" -> new PageServer.Reply(200, "text/html", member instanceof HostView ? hostsPage : nodesPage);
-            // A page without a member of its own goes here once it finds that the members are hosts.
+            // A page in a process without a node or host learns only from the reports that the members are hosts. The
+            // browser then loads this path.
             case "/hosts" -> new PageServer.Reply(200, "text/html", hostsPage);
             case "/cluster" -> json(cluster(GroupQuery.of(request)));
             default -> member == null ? null : findOwn(member, request);

@@ -76,8 +76,9 @@ final class RangeStatusCache implements AutoCloseable {
     }
 
     /**
-     * Stores a response. The counters are treated as samples from the start of the query. That time is accurate even
-     * for a slow query, because a query is slow only when it waits for unresponsive ranges.
+     * Stores a response. Its request counters are treated as if they were read when the query started. That is accurate
+     * even for a slow query, because the ranges that respond do so at once, and the query then only waits for the
+     * unresponsive ranges.
      */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
