@@ -14,8 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One wait for a lock. The waiter repeats its join command until a reply names it as the holder, and removes timed-out
- * holders in between. A watch only shortens the pauses. Owned by the calling thread.
+ * One caller's wait for a lock. The caller has a claim, which is its place in the lock's queue. It repeats the command
+ * that creates or renews the claim until a reply names it as the holder. Between these commands, it removes holders
+ * that have timed out, and pauses. A watch on the lock ends a pause early, but correctness does not depend on the
+ * watch. Owned by the calling thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
 final class Acquisition {
@@ -70,7 +72,8 @@ final class Acquisition {
                 LockReply holder = await(claim.join());
                 long now = session.nowNanos();
                 if (holder.claim().equals(claim.id)) {
-                    // After a slow reply, too little of the lease is left, so the waiter renews the claim first.
+                    // The holder may trust a renewal only for a limited time after sending it. After a slow reply, too
+                    // little of that time is left, so the waiter renews the claim again first.
                     if (now - usableNanos >= 0 && now - sentNanos < session.leaseNanos() / 2) {
                         return FencedLock.start(session, claim, holder.token(), sentNanos);
                     } else if (now - usableNanos >= 0) {

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the commands of one claim. The release waits for the previous command, so that it does not overtake the command
- * that creates the claim. If a command arrives even later, the claim is never renewed and times out. Thread-safe.
+ * Sends the commands of one claim, which is a caller's place in the queue of a lock. The release waits until the
+ * previous command has completed, so that it does not overtake the command that creates the claim. If that command has
+ * failed and is nevertheless executed after the release, the new claim is never renewed and times out. Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 final class ClaimHandle {
@@ -58,7 +59,9 @@ final class ClaimHandle {
             long startNanos = session.nowNanos();
             CompletableFuture<?> previous = lastCommand();
             if (previous == null) {
-                removed.complete(true); // A state machine without locks must not receive a lock command.
+                // No command was sent, so there is no claim to remove. The state machine may not even support locks,
+                // and must then not receive a lock command.
+                removed.complete(true);
             } else {
                 previous.whenComplete((reply, failure) -> sendRelease(startNanos));
             }

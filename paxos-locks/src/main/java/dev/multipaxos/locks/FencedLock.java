@@ -129,7 +129,10 @@ public final class FencedLock implements AutoCloseable {
         });
     }
 
-    /** Reports the loss. The claim is not released, because the application needs the rest of the timeout to stop. */
+    /**
+     * Reports that the lock is lost. No release is sent to the cluster: the application needs the rest of the session
+     * timeout to stop its work before another caller gets the lock.
+     */
     private void lose(String reason) {
         if (end()) {
             LockSession.daemon("paxos-locks-lost", () -> {

@@ -20,7 +20,10 @@ import java.util.function.Function;
 
 /** Sends lock requests through a local or remote handle. Commands and queries report all failures in their futures. */
 final class LockChannel<C, R> {
-    /** A local watch provides no position in the log, and lock queries need none. */
+    /**
+     * The context for a query that a local watch runs. Such a watch provides no position in the log, and lock queries
+     * need none.
+     */
     private record NoPosition(long slot, Instant logTime) implements StateMachine.Context {}
 
     private static final NoPosition NO_POSITION = new NoPosition(0, Instant.EPOCH);
@@ -63,13 +66,16 @@ final class LockChannel<C, R> {
                         .watch(machine -> decode(query(machine, NO_POSITION, query)), listener);
     }
 
-    /** Removes the timed-out claims from the head of a queue, and returns the holder that remains. */
+    /** Removes the callers that have timed out from the head of a lock's queue, and returns the holder that remains. */
     CompletableFuture<LockReply> liveHolder(String name) {
         return read(LockRequest.of(Kind.INSPECT, name))
                 .thenCompose(first -> first.number() == 0 ? CompletableFuture.completedFuture(first) : expire(first));
     }
 
-    /** Inspects random locks, and frees them, until one of them has a live holder. */
+    /**
+     * Cleans up abandoned locks. Picks random locks and removes their timed-out holders, until it picks a lock whose
+     * holder has not timed out, or no lock is left.
+     */
     CompletableFuture<LockReply> sweep() {
         return read(LockRequest.of(Kind.SAMPLE, ThreadLocalRandom.current().nextLong()))
                 .thenCompose(first -> first.number() == 0

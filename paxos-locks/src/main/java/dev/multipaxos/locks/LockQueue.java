@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** The stored record of one lock. The first claim holds the lock. An instance lives for one command or query. */
+/**
+ * The stored record of one lock: a queue of claims, one per caller. The first claim holds the lock. An instance lives
+ * for one command or query.
+ */
 final class LockQueue {
     static final int CLAIMS_MAX = 1_000;
 

@@ -7,8 +7,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Maps the locks to keys and values. The locks are also numbered without gaps, so that clients can find abandoned locks
- * in a store that cannot scan.
+ * Stores the locks as keys and values. The store may be unable to list its keys, so the locks are also numbered without
+ * gaps. A client can then look for abandoned locks by picking random numbers.
  */
 final class LockRecords {
     private static final String VERSION = "version";
@@ -22,7 +22,10 @@ final class LockRecords {
         this.store = store;
     }
 
-    /** {@return the highest version or token that was assigned} */
+    /**
+     * {@return the highest number that was assigned as a fencing token or as the version of a caller's claim} Both come
+     * from one counter.
+     */
     long version() {
         return number(VERSION);
     }

@@ -5,8 +5,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Describes the holder of a lock. The token is 0 if the lock is free. A negative number is an error code, and the kind
- * of the request defines any other number. Errors have no text, because replicas compare their replies.
+ * The reply to a lock request, which describes the holder of the lock. {@code token} is the holder's fencing token, or
+ * 0 if the lock is free. If {@code number} is negative, it is an error code. Otherwise its meaning depends on the
+ * {@link LockRequest.Kind}. Errors have no text, because replicas compare their replies to detect divergence, and the
+ * wording could differ between versions.
  */
 record LockReply(String name, UUID claim, String owner, long token, long number) {
     static final long INVALID = -1;

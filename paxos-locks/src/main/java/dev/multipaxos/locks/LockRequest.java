@@ -3,11 +3,14 @@ package dev.multipaxos.locks;
 import java.util.List;
 import java.util.UUID;
 
-/** A command or query. A claim is one caller's place in the queue of a lock. The kind defines {@code number}. */
+/**
+ * A command or query for a lock. A claim is one caller's place in the queue of the lock, and each renewal gives the
+ * claim a higher version. The meaning of {@code number} depends on the kind.
+ */
 record LockRequest(Kind kind, String name, UUID claim, long number, String owner) {
     static final UUID NO_CLAIM = new UUID(0, 0);
 
-    /** The operations. Their positions are stored in the log, so new ones go at the end. */
+    /** The operations. Their ordinals are stored in the log, so new ones go at the end. */
     enum Kind {
         /** Renews the claim, or appends it to the queue. The number is the timeout in milliseconds. */
         JOIN,
@@ -15,15 +18,15 @@ record LockRequest(Kind kind, String name, UUID claim, long number, String owner
         RENEW,
         /** Removes the claim. */
         RELEASE,
-        /** Removes the claim if its version still equals the number. */
+        /** Removes a claim that has timed out, unless it was renewed meanwhile. The number is the expected version. */
         EXPIRE,
-        /** Makes all later tokens higher than the number. */
+        /** Makes all later fencing tokens higher than the number. */
         RAISE,
         /** Queries the holder. */
         HOLDER,
         /** Queries the holder. If its timeout has passed, the reply's number is the version of its claim. */
         INSPECT,
-        /** Inspects the lock whose index is the number modulo the count of locks. */
+        /** Like {@link #INSPECT}, but selects the lock by its index, which is the number modulo the count of locks. */
         SAMPLE,
         /** Queries for how many nanoseconds the replica has been running. */
         UPTIME

@@ -28,7 +28,10 @@ final class LockSession {
         return timeout;
     }
 
-    /** {@return how long a holder trusts a renewal} The last quarter of the timeout covers clock drift and stopping. */
+    /**
+     * {@return how long a holder trusts a renewal} This is three quarters of the timeout. The last quarter allows for
+     * clock drift, and gives the application time to stop its work.
+     */
     long leaseNanos() {
         return timeout.toNanos() / 4 * 3;
     }

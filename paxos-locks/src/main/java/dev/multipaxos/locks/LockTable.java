@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Executes lock requests on a key-value store, for a state machine that has its own database. A state machine that
  * keeps its state in memory uses {@link LockStateMachine} instead. See {@code docs/guide/locks.md}.
  *
- * <p>All replicated state is in the store. The table only measures time, so each state machine instance must create its
- * own table. Queries may run concurrently with commands. A malformed request changes nothing and gets an error reply.
+ * <p>All replicated state is in the store. The table itself only tracks, on the local clock, how long ago each lock was
+ * renewed. Each state machine instance must therefore create its own table. Queries may run concurrently with commands.
+ * A malformed request changes nothing and gets an error reply.
  */
 public final class LockTable {
     /** The prefix, in UTF-8, of all keys that the table uses. The application must not change these keys. */
@@ -73,7 +74,8 @@ public final class LockTable {
             records.saveVersion(Math.max(records.version(), request.number()), put);
             return LockReply.of(0).encode();
         }
-        // Log time lifts the tokens of a restored cluster above those that were assigned after the backup.
+        // Versions also serve as fencing tokens. They follow log time, so that a cluster that is restored from a backup
+        // assigns higher tokens than the old cluster assigned after that backup.
         long version = Math.max(records.version() + 1, at.logTime().toEpochMilli() * VERSIONS_PER_MILLI);
         LockQueue queue = records.queue(request.name());
         if (!change(queue, request, version)) {

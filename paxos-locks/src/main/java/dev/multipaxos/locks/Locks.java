@@ -273,8 +273,9 @@ public final class Locks implements AutoCloseable {
         }
 
         /**
-         * Sets how long a silent holder or waiter blocks the others. A holder considers its lock lost after three
-         * quarters of this time. Each holder and waiter sends eight commands per timeout.
+         * Sets how long a holder or waiter keeps its place after its last renewal, and so how long a crashed caller
+         * blocks the others. A holder considers its lock lost after three quarters of this time without a confirmed
+         * renewal. Each holder and waiter sends eight commands per timeout.
          *
          * @param sessionTimeout from 2 s to 10 minutes; 10 s by default
          * @return this builder
@@ -285,8 +286,9 @@ public final class Locks implements AutoCloseable {
         }
 
         /**
-         * Sets how long a replica must have been running before this instance acquires its first lock. After a restore
-         * from a backup, this delay lets the holders of the old cluster notice their loss.
+         * Sets how long a replica must have been running before this instance acquires its first lock. A cluster that
+         * is restored from a backup does not know the locks that were acquired after the backup. This delay gives their
+         * holders time to notice that they have lost those locks.
          *
          * @param startupDelay the longest session timeout of any client, up to 10 minutes; by default this instance's
          *     session timeout. Zero suits tests

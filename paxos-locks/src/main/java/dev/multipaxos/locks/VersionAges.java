@@ -7,7 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Measures on a replica's monotonic clock how long ago each version was assigned. An age may be too low, but is never
+ * Measures how long ago each version was assigned, on a replica's monotonic clock. A caller's claim to a lock gets a
+ * new version at each renewal, so the age shows whether the claim has timed out. An age may be too low, but is never
  * too high. The ages are not replicated, and only queries use them. Thread-safe.
  */
 final class VersionAges {
@@ -15,7 +16,7 @@ final class VersionAges {
 
     private final LongSupplier clock;
     private final long startNanos;
-    // Each entry states that all versions up to its key existed at its time.
+    // Maps a version to a time at which that version and all lower versions had already been assigned.
     private final NavigableMap<Long, Long> seenNanos = new TreeMap<>();
 
     VersionAges(LongSupplier clock) {
@@ -41,7 +42,10 @@ final class VersionAges {
         }
     }
 
-    /** {@return the age of a version} A version from a snapshot or an earlier run ages from its first use. */
+    /**
+     * {@return the age of a version} For a version from a snapshot or from before a restart, the time of assignment is
+     * unknown. Its age counts from the first time that this replica needs it, or assigns a later version.
+     */
     synchronized long ageNanos(long version, long latestVersion) {
         Map.Entry<Long, Long> seen = seenNanos.ceilingEntry(version);
         if (seen == null) {

@@ -49,7 +49,7 @@ class LockStateMachineTest {
     }
 
     @Test
-    void only_the_monotonic_clock_expires_a_holder_and_a_renewal_defeats_a_pending_expiry() {
+    void a_holder_expires_only_by_the_monotonic_clock_and_not_if_it_renews_in_the_meantime() {
         LockReply first = apply(Kind.JOIN, "a", 1, 2_000);
         at = new At(2, Instant.parse("2100-01-01T00:00:00Z"));
         nanos.set(1_999_999_999);
@@ -104,7 +104,7 @@ class LockStateMachineTest {
     }
 
     @Test
-    void a_full_queue_refuses_new_claims_but_renews_its_own() {
+    void a_full_queue_refuses_new_claims_but_renews_existing_ones() {
         for (int claim = 0; claim < LockQueue.CLAIMS_MAX; claim++) {
             apply(Kind.JOIN, "a", claim, 2_000).checked();
         }

@@ -228,7 +228,8 @@ class LocksTest {
         FencedLock lock = manual(handle).acquire("a");
         for (int i = 0; i < 2; i++) {
             advance(1_400);
-            CountDownLatch renewals = new CountDownLatch(3); // The third starts after a new one has completed.
+            // Three renewals must start, so that one that was sent after the clock advanced has completed.
+            CountDownLatch renewals = new CountDownLatch(3);
             handle.fault = (kind, send) -> {
                 renewals.countDown();
                 return send.get();
