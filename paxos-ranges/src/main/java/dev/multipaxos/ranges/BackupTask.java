@@ -24,10 +24,16 @@ import java.util.stream.IntStream;
 /** Copies all keys at one timestamp to a backup file. Owned by the thread that called {@link Ranges#backup}. */
 final class BackupTask implements AutoCloseable {
 
-    /** This many ranges are read at once. Their chunks alternate in the file, which also spreads a restore's writes. */
+    /**
+     * How many ranges are read at once. Their chunks alternate in the file, so a restore also writes to several ranges
+     * at once.
+     */
     private static final int PARALLEL_RANGES = 4;
 
-    /** Together with the size limit of a page, this keeps a chunk within the limits of a transaction. */
+    /**
+     * The maximum number of keys in a chunk. A restore writes each chunk in one transaction. This limit and the size
+     * limit of a read keep the chunk within the limits of a transaction.
+     */
     static final int CHUNK_KEYS_MAX = 4_000;
 
     /** How often a backup or restore attempts a step that times out. */
@@ -44,7 +50,7 @@ final class BackupTask implements AutoCloseable {
         this.pins = new BackupPins(ranges.client);
     }
 
-    /** Chooses the timestamp. It stays readable until this task is closed. */
+    /** Chooses the backup's timestamp. The ranges keep the versions at that timestamp until this task is closed. */
     void pin() {
         routes = ranges.await(pins::acquire, false);
         if (ranges.await(() -> read(Span.of(RestoreTask.MARKER), ATTEMPTS), false)
@@ -83,7 +89,10 @@ final class BackupTask implements AutoCloseable {
         return RangesBackup.of(timestamp, writer.finish(), routes.size());
     }
 
-    /** The ranges with the most overwritten bytes come first, because their pins are the most costly to keep. */
+    /**
+     * Orders the ranges for reading. A range must keep its overwritten versions until the backup has read it, so the
+     * ranges with the most overwritten bytes come first.
+     */
     private Iterator<Integer> sectionsByUrgency() {
         long[] overwritten = routes.stream()
                 .mapToLong(route -> pins.overwrittenBytes(route.getRange()))

@@ -14,7 +14,7 @@ import java.util.Objects;
  * @param range the range number, which is never reused
  * @param start the lowest key, in the human-readable form {@code table/key}. A key that is not text is shown in hex.
  *     The value is empty for the first range
- * @param pinned whether {@link Ranges#split} set the start key
+ * @param pinned whether {@link Ranges#split} set the start key, in which case no automatic merge removes this boundary
  * @param answers false if none of the range's hosts responded; all following components are then zero or empty
  * @param hosts the hosts of the range's replicas, in ascending order
  * @param leader the leader's host; 0 if there is no leader, in which case the range accepts no commits

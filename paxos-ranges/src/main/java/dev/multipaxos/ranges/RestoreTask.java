@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 /** Writes a backup to an empty cluster with ordinary transactions. Every step is idempotent. Has no mutable state. */
 final class RestoreTask {
 
-    /** Identifies the backup while a restore is unfinished. No table has this key, because no table name is empty. */
+    /**
+     * A key whose value identifies the backup while a restore is unfinished. No table has this key, because every key
+     * starts with its table's name, and no table name is empty.
+     */
     static final ByteString MARKER = ByteString.copyFromUtf8("\0restore");
 
     private static final Logger LOG = LoggerFactory.getLogger(RestoreTask.class);
@@ -35,7 +38,9 @@ final class RestoreTask {
     private static final int PARALLEL_WRITES = 8;
     private static final int PARALLEL_SPLITS = 16;
 
-    /** An automatic boundary is restored only if the range below it gets at least this much data. */
+    /**
+     * A boundary that came from an automatic split is restored only if the range below it gets this much data or more.
+     */
     private static final long RANGE_BYTES_MIN = 1 << 20;
 
     private final Ranges ranges;
@@ -125,7 +130,10 @@ final class RestoreTask {
         }
     }
 
-    /** A range runs one split at a time, so each round splits every range near the middle of its future boundaries. */
+    /**
+     * Splits at all the given keys. A range runs only one split at a time, so the splits are made in rounds. Each round
+     * splits every range at about the middle one of the keys that lie in it.
+     */
     private void bisect(List<ByteString> keys, Function<ByteString, CompletableFuture<Void>> split) {
         Queue<CompletableFuture<Void>> running = new ArrayDeque<>();
         for (int step = Integer.highestOneBit(keys.size()); step > 0; step /= 2) {

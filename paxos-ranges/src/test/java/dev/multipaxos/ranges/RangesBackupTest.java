@@ -114,7 +114,7 @@ class RangesBackupTest {
     }
 
     @Test
-    void a_pin_keeps_more_history_than_a_view_also_through_a_split(@TempDir Path directory) throws IOException {
+    void a_backup_keeps_more_old_versions_than_a_view_even_across_a_split(@TempDir Path directory) throws IOException {
         try (SingleHost host = new SingleHost(directory)) {
             Table<String, String> texts = texts(host.client);
             texts.put("z", "old");

@@ -227,9 +227,10 @@ public final class Attempt implements Source {
     }
 
     /**
-     * {@return the operations to commit} In two cases, this client reads the keys of the updates and evaluates them
-     * itself: while some host cannot read format 2, and in a read-only transaction, whose checks the ranges would run
-     * at different moments. The future then fails with {@link CheckFailedException} if an update fails.
+     * {@return the operations to commit} Normally the ranges evaluate the updates. In two cases, this client reads
+     * their keys and evaluates them itself. The first is that some host does not support format 2 of the requests,
+     * which added updates. The second is a read-only transaction, because different ranges would run its checks at
+     * different moments. In both cases, the future fails with {@link CheckFailedException} if an update fails.
      */
     CompletableFuture<Operations> operations() {
         Operations all = copy();
@@ -240,7 +241,7 @@ public final class Attempt implements Source {
         if (all.updates().isEmpty() || (changesData && client.caller.hasFormat2())) {
             return completedFuture(all);
         } else if (client.routes.known(all.updates().get(0).getKey()) == null) {
-            // The directory's response also reports the format.
+            // Look up the key's range, because the directory's response also shows whether all hosts support format 2.
             return client.routes.find(all.updates().get(0).getKey()).thenCompose(found -> operations());
         }
         return Futures.inWindows(all.updates(), update -> stored(update.getKey(), null))

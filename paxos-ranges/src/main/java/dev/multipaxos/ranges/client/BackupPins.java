@@ -26,14 +26,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the timestamp of a backup, and keeps it readable with a pin in each range that has unread keys. A lost pin
- * cannot make a backup wrong, because a range rejects a read for which it lacks versions. Thread-safe.
+ * Chooses the timestamp of a backup, and keeps the data at that timestamp readable. For this purpose, it puts a
+ * <i>pin</i> into each range that the backup has not finished reading. A pin makes the range keep its overwritten
+ * versions. A lost pin cannot make a backup wrong, because a range rejects a read for which it lacks versions.
+ * Thread-safe.
  */
 public final class BackupPins {
 
     private static final long REFRESH_NANOS = 1_000_000_000;
 
-    /** A range releases a pin that has not been renewed for 60 s. */
+    /** The interval between renewals. A range releases a pin that has not been renewed for 60 s. */
     private static final long RENEW_NANOS = 10_000_000_000L;
 
     private static final Duration FORMAT_WAIT = Duration.ofSeconds(15);
@@ -82,10 +84,11 @@ public final class BackupPins {
     }
 
     /**
-     * Pins all ranges, and then takes the highest clock seen as the timestamp. That clock is at or above every pin and
-     * every commit that was acknowledged before this call, however wrong the hosts' clocks are.
+     * Pins all ranges, and then takes the highest clock value that any range has reported as the backup's timestamp.
+     * However wrong the hosts' clocks are, that value is at least the timestamp of every pin, and of every commit that
+     * was acknowledged before this call.
      *
-     * @return the routes, in key order
+     * @return the ranges with their spans of keys, in key order
      */
     public CompletableFuture<List<Route>> acquire() {
         return awaitFormat2(new RetryBackoff(caller.groups, FORMAT_WAIT))
@@ -106,7 +109,10 @@ public final class BackupPins {
                                 .thenCompose(paused -> awaitFormat2(backoff)));
     }
 
-    /** Starts again if a merge has removed a range, because that range's clock has moved to its neighbour. */
+    /**
+     * Pins every range. If a merge has meanwhile removed one, this method starts again, because the neighbour that took
+     * over the keys has also taken over the removed range's clock value.
+     */
     private CompletableFuture<List<Route>> pinAll(RetryBackoff backoff) {
         return admin.routes()
                 .thenCompose(routes -> Futures.inWindows(routes, route -> pin(route.getRange()))
@@ -116,7 +122,10 @@ public final class BackupPins {
                                 : completedFuture(routes)));
     }
 
-    /** Transfers carry pins, but these ranges may have received their last chunk before the source was pinned. */
+    /**
+     * {@return the ranges that have or will receive keys, but were not pinned yet} A split or merge normally copies the
+     * pins along with the keys. However, it may have copied the last keys before the source range was pinned.
+     */
     private synchronized List<Integer> rangesWithoutPin() {
         return owners.stream()
                 .map(Owner::range)
@@ -132,7 +141,10 @@ public final class BackupPins {
         return Futures.inWindows(List.copyOf(sent.keySet()), this::pin);
     }
 
-    /** Reads the transfers before the routes, so that a transfer that ends in between is not missed. */
+    /**
+     * Finds the ranges that have keys or are receiving keys in a transfer (a split or merge). The transfers are read
+     * before the list of ranges, so that a transfer that ends between the two reads is not missed.
+     */
     private CompletableFuture<Void> lookUpOwners() {
         return admin.transfers()
                 .thenCompose(transfers -> admin.routes().thenAccept(routes -> {
@@ -154,7 +166,10 @@ public final class BackupPins {
         Futures.logFailure(caller.groups.sleep(REFRESH_NANOS).thenRun(this::refresh));
     }
 
-    /** Waits for no response, so that an unavailable group cannot make the pins of other ranges expire. */
+    /**
+     * Renews the pins that are still needed, and releases the others. It waits for no response, so that an unavailable
+     * range cannot make the pins of other ranges expire.
+     */
     private synchronized void refresh() {
         if (isReleased) {
             return;

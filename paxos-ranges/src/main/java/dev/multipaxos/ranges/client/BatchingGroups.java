@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchingGroups implements Groups {
 
-    /** The default for the number of requests in flight from which further requests wait. */
+    /** By default, a request waits for a batch if at least this many requests are in flight. */
     public static final int DIRECT_MAX = 4;
 
     private static final int REQUESTS_MAX = 128;
     private static final int BYTES_MAX = 32 << 10;
     private static final long WAIT_NANOS_MAX = 10_000_000;
 
-    /** The destination of a batch. The reach is null for commands. */
+    /** The destination of a batch. {@code reach} selects the replica for queries, and is null for commands. */
     private record Target(int range, @Nullable Reach reach) {}
 
     private record Call(Request request, CompletableFuture<Answer> result) {}

@@ -21,8 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the ranges and to the directory, the group that maps keys to ranges. Each command carries the
- * highest clock value seen so far, so clock values propagate between ranges. Thread-safe.
+ * Sends requests to the ranges and to the directory, the group that maps keys to ranges. Each range has a clock from
+ * which it assigns timestamps. Each command carries the highest clock value that this caller has seen, so clock values
+ * propagate between ranges. Thread-safe.
  */
 public final class Caller {
 
@@ -37,7 +38,7 @@ public final class Caller {
     /** The highest clock value in any response from a range. */
     private final AtomicLong seen = new AtomicLong();
 
-    /** 2 once a response has shown that all hosts read format 2, and 0 until then. */
+    /** The format of requests: 2 once a response has shown that all hosts can read format 2, and 0 until then. */
     private volatile int format;
 
     /**
@@ -77,8 +78,9 @@ public final class Caller {
     }
 
     /**
-     * Reports the highest known range clock to the directory: occasionally, or often while that clock is ahead of real
-     * time. New clients start their views from it, and not at a timestamp that one of the ranges no longer retains.
+     * Reports the highest known range clock to the directory. New clients start their views (snapshot reads) at the
+     * reported value. Otherwise they might pick a timestamp so low that a range has already discarded its versions. The
+     * report is sent occasionally, or often while the clock is ahead of real time.
      */
     public CompletableFuture<?> reportClock() {
         return read(
@@ -126,8 +128,8 @@ public final class Caller {
     }
 
     /**
-     * Requests a range's summary, and the range's midpoint according to the given measure. The result for a removed
-     * range has no summary.
+     * Requests a range's summary. The summary includes a key at which to split the range, so that the given measure
+     * (size or load) is divided between the two parts. The result for a removed range has no summary.
      */
     public CompletableFuture<Answer> describe(int range, Groups.Reach reach, Measure measure) {
         return read(range, reach, Request.newBuilder().setDescribe(measure));

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTransaction {
 
     // A transaction reserves its keys after this many conflicts, or after one conflict in an attempt that took long.
+    // The reservation gives it priority over other transactions on those keys.
     private static final int CONFLICTS_BEFORE_RESERVING = 4;
     private static final long LONG_ATTEMPT_NANOS = 100_000_000;
 
@@ -64,7 +65,8 @@ public final class ClientTransaction {
             if (!(Futures.cause(failure) instanceof CheckFailedException)) {
                 return failedFuture(failure);
             }
-            // The check may have been derived from inconsistent reads. In that case, the transaction is retried.
+            // A failed require or add may be the result of inconsistent reads. Commit without the writes to find out,
+            // and retry the transaction if the reads were inconsistent.
             attempt.discardWrites();
             return commit().thenCompose(
                             wasConsistent -> wasConsistent ? failedFuture(failure) : completedFuture(false));
@@ -101,7 +103,10 @@ public final class ClientTransaction {
                 });
     }
 
-    /** The transaction has committed, so the result is true even if the client is closed during the pause. */
+    /**
+     * Pauses after a commit if a range has asked its writers to slow down. The transaction has committed, so the result
+     * is true even if the client is closed during the pause.
+     */
     private CompletableFuture<Boolean> slowDown(long nanos) {
         return nanos < SLOWDOWN_NANOS_MIN
                 ? completedFuture(true)
@@ -109,7 +114,9 @@ public final class ClientTransaction {
     }
 
     private CompletableFuture<Void> acknowledge(long committedAt) {
-        end(); // Other transactions need not wait for the commit wait.
+        // Release the reserved keys now, so that other transactions are not blocked while this one waits for its
+        // timestamp to pass.
+        end();
         timestamp = committedAt;
         long newest = Math.max(committedAt, newestRead);
         if (newest == 0) {

@@ -14,14 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Reserves the keys of a transaction that keeps losing conflicts, and waits until the transactions with earlier
- * reservations have finished. The transaction keeps its priority across attempts. Thread-safe.
+ * Reserves the keys of a transaction that keeps losing conflicts. A reservation is a place in a queue in each range
+ * that has some of the keys. The transaction waits until those ahead of it have finished, and keeps its place across
+ * attempts. A reservation expires unless it is renewed. Thread-safe.
  */
 final class KeyReservation {
 
     private static final long RENEW_NANOS = 1_000_000_000;
 
-    // The limits of the pause between two polls, per transaction ahead.
+    // The shortest and longest pause between two polls, for each transaction that is ahead in the queue.
     private static final long POLL_NANOS_MIN = 200_000;
     private static final long POLL_NANOS_MAX = 5_000_000;
 
@@ -35,7 +36,10 @@ final class KeyReservation {
     private long renewals;
     private boolean isReleased;
 
-    /** Ends the renewals, so that a function that hangs does not block other transactions for ever. */
+    /**
+     * The deadline after which the reservation is no longer renewed. Without it, a transaction whose application code
+     * hangs would block other transactions for ever.
+     */
     private volatile RetryBackoff lifetime;
 
     KeyReservation(Caller caller) {
@@ -76,7 +80,10 @@ final class KeyReservation {
                 });
     }
 
-    /** Sends the claims after the previous ones have been answered, so that no claim overtakes a later command. */
+    /**
+     * Creates or renews the reservation in each range. The commands are sent only after the previous ones have been
+     * answered, so that a renewal and the release cannot be reordered.
+     */
     private synchronized CompletableFuture<List<Commit.Outcome>> claim() {
         Claim claim = Claim.newBuilder().setId(id).setRenewal(++renewals).build();
         return sendToAll(keys -> Request.newBuilder().setClaim(claim.toBuilder().setReservation(keys)));
@@ -95,7 +102,10 @@ final class KeyReservation {
         return sent;
     }
 
-    /** Polls a range. Each pause is about a third of the remaining wait, as estimated from the progress so far. */
+    /**
+     * Polls a range until no transaction is ahead of this one. Each pause is about a third of the remaining wait, as
+     * estimated from the progress so far.
+     */
     private CompletableFuture<Void> awaitTurn(
             int range, int ahead, int aheadAtFirst, long begunNanos, RetryBackoff deadline) {
         if (ahead == 0 || deadline.isOver()) {

@@ -84,7 +84,7 @@ public final class RangeAdmin {
                 false);
     }
 
-    /** Splits like {@link #split}, but on behalf of the key's range, so that an automatic merge may undo the split. */
+    /** Splits like {@link #split}, but does not pin the boundary, so that an automatic merge may undo the split. */
     public CompletableFuture<Void> splitMergeable(ByteString key, Duration deadline) {
         Supplier<CompletableFuture<Answer>> command =
                 () -> query(Request.newBuilder().setLookup(key))
@@ -94,7 +94,7 @@ public final class RangeAdmin {
         return change(command, key, new RetryBackoff(caller.groups, deadline), false);
     }
 
-    /** {@return the transfers in progress, as far as they fit into one response} */
+    /** {@return the transfers (splits and merges) in progress, as far as they fit into one response} */
     CompletableFuture<List<Transfer>> transfers() {
         return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance()))
                 .thenApply(Answer::getTransfersList);

@@ -31,15 +31,21 @@ final class Time {
      */
     private static final long LEAD_MICROS_MAX = 6_000_000;
 
-    /** A range's clock gains one microsecond per commit while it is ahead. This margin covers those commits. */
+    /**
+     * When a timestamp is found to come from a wrong clock, timestamps up to this much higher count as wrong too. A
+     * range's clock gains one microsecond per commit while it is ahead, and the margin covers those commits.
+     */
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
-    /** A range clock that leads real time by more than this is tracked closely through the directory. */
+    /**
+     * If a range's clock is further ahead of real time than this, hosts report it to the directory more often, and
+     * clients ask the directory for it more often.
+     */
     static final long AHEAD_MICROS = 1_000_000;
 
     private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
 
-    /** How long the first view of an idle client waits for the directory. */
+    /** How long a view (a snapshot read) waits for the directory in {@link #refreshForView}. */
     private static final long REFRESH_NANOS_MAX = 200_000_000;
 
     // How long a reading from a host is used before a new one is requested.
@@ -91,8 +97,9 @@ final class Time {
     }
 
     /**
-     * Queries the directory if no view has done so recently, because its response reports range clocks that are ahead.
-     * A directory that is unavailable causes only a short delay.
+     * Queries the directory before a view (a snapshot read), unless that was done recently. The response reports the
+     * highest range clock, which the view needs if that clock is ahead of real time. If the directory is unavailable,
+     * the view is delayed only briefly.
      */
     CompletableFuture<?> refreshForView(long seen) {
         Reading reading = last;
@@ -104,7 +111,10 @@ final class Time {
                 .handle((first, failure) -> refreshedNanos = groups.nanoTime()));
     }
 
-    /** {@return whether this client has a bounded clock, and the timestamp comes from a clock that contradicts it} */
+    /**
+     * {@return whether the timestamp is so far ahead that it must come from a wrong clock} Only a client with a bounded
+     * clock can tell; otherwise the result is false.
+     */
     boolean isFromWrongClock(long timestamp) {
         Reading reading = last;
         if (reading == null || !reading.interval().getBounded()) {
@@ -165,8 +175,8 @@ final class Time {
     }
 
     /**
-     * Extrapolates a reading to the present. The calculation tolerates as much drift of the monotonic clock as leases
-     * do.
+     * Extrapolates a reading to the present. The calculation allows for the same drift of the monotonic clock as the
+     * library's leader leases do.
      */
     private Interval now(Reading reading) {
         long nanos = groups.nanoTime();

@@ -39,8 +39,9 @@ public final class TransactionResolver {
     }
 
     /**
-     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator's group
-     * is removed only after every commit that it coordinated has been finished in every range.
+     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. If the coordinator no
+     * longer exists, the transaction counts as aborted. That is safe, because a coordinator's group is removed only
+     * after every commit that it coordinated has been finished in every range.
      *
      * @param advancesClock whether to send a command instead of a query; a command advances the coordinator's clock
      */
@@ -49,8 +50,10 @@ public final class TransactionResolver {
     }
 
     /**
-     * With bounded clocks, a coordinator whose clock is far ahead stands still until real time catches up. This method
-     * then advances that clock in small steps, slightly slower than real time, so that the transaction still expires.
+     * An undecided transaction expires when the coordinator's clock passes its deadline. With bounded clocks (clocks
+     * with a guaranteed error bound), a coordinator's clock that is far ahead stands still until real time catches up.
+     * This method then advances that clock in small steps, slightly slower than real time, so that the transaction
+     * still expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
         Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);

@@ -69,7 +69,10 @@ class Chain {
         return version.getTimestamp() == Long.MIN_VALUE ? null : at(version.getTimestamp() - 1);
     }
 
-    /** {@return the lowest timestamp above the given one, which must be below the newest} */
+    /**
+     * {@return the lowest timestamp in the chain that is above the given one} The given timestamp must be below that of
+     * the newest version.
+     */
     final long timestampAfter(long timestamp) {
         int next = blocksUpTo(timestamp);
         if (next > 0) {

@@ -5,7 +5,7 @@ import java.util.Iterator;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of a range, each with its versions. They are kept either in the heap or in a store. */
+/** The keys of a range, each with its chain of versions. They are kept either in the heap or in a store on disk. */
 interface Chains {
 
     /** {@return the chain of a key, which the caller must not change; null or empty if the key has no version} */

@@ -15,8 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reservations, pins and size limits of a range. A claim can delay or refuse a transaction, but serializability
- * does not depend on any claim, so a claim may be released at any time. Owned by the apply thread.
+ * The claims on a range. A claim is one of three things. A <i>reservation</i> gives a transaction that keeps losing
+ * conflicts priority on its keys. A <i>pin</i> keeps old versions for a backup. A <i>size limit</i> slows or stops the
+ * range's growth.
+ *
+ * <p>A claim can delay or refuse a transaction, but serializability does not depend on any claim, so a claim may be
+ * released at any time. A {@link Part} is the part of a transaction that lies in this range. Owned by the apply thread.
  */
 final class Claims {
 
@@ -32,8 +36,9 @@ final class Claims {
     private record Reserved(SpanSet reads, SpanSet writes) {
 
         /**
-         * {@return a key at which another transaction would interfere with this reservation, or null} A write
-         * invalidates the reserved reads, but only a lock obstructs the reserved writes.
+         * {@return a key at which another transaction would interfere with this reservation, or null} Any write to a
+         * key that is reserved for reading interferes. For a key that is reserved for writing, the other transaction
+         * interferes only if it locks the key.
          */
         @Nullable
         ByteString conflict(Reservation other, boolean locks) {
@@ -114,7 +119,7 @@ final class Claims {
 
     /**
      * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The
-     * pause per byte doubles with each eighth by which the range exceeds its size, up to 2 µs.
+     * pause per byte doubles each time the range grows by another eighth of its size limit, up to 2 µs.
      */
     long pauseNanos(Part part, long rangeBytes) {
         if (slowAbove <= 0 || rangeBytes <= slowAbove) {
@@ -123,7 +128,10 @@ final class Claims {
         return part.getSerializedSize() * (32L << Math.min(6, 8 * (rangeBytes - slowAbove) / slowAbove));
     }
 
-    /** {@return why the range must not grow; empty if it must only discard history; null if the hosts have room} */
+    /**
+     * {@return the state of the hosts' heaps} Null means that there is room. An empty string means that the range must
+     * discard its overwritten versions. Any other string is the reason why the range must not grow.
+     */
     @Nullable
     String full() {
         return full;
@@ -132,7 +140,7 @@ final class Claims {
     /**
      * {@return a key of the part that is reserved for a transaction with higher priority, or null}
      *
-     * @param locks true if the part would lock its keys, as a prepare does
+     * @param locks true if the part would lock its keys, as it does in the first phase of a two-phase commit
      */
     @Nullable
     ByteString reservedKey(Part part, boolean locks) {

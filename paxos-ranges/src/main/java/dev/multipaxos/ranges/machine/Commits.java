@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
- * still valid. R1 to R11 are the rules of {@code docs/internals/ranges.md}.
+ * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> is a check of a
+ * number or an addition to it, which the range evaluates. R1 to R11 are the rules of {@code docs/internals/ranges.md}.
  */
 final class Commits {
 
@@ -58,7 +59,8 @@ final class Commits {
             failed = evaluate(state, part.getUpdatesList(), builder);
             evaluated = builder.build();
         }
-        Answer.Builder refusal = certify(state, evaluated); // A failed update counts only if its key is not held.
+        // Certify before reporting a failed update, because a prepared transaction may be about to change its key.
+        Answer.Builder refusal = certify(state, evaluated);
         if (refusal != null) {
             return refusal;
         } else if (failed != null) {
@@ -75,7 +77,8 @@ final class Commits {
     /**
      * Adds a read or a write to a part for each update, up to the first update that fails (R11).
      *
-     * @return the version on which an update failed, or null. A value that is no number is replaced by an empty one
+     * @return the version on which an update failed, or null. If the version's value is not a number, it is returned as
+     *     an empty value
      */
     private static @Nullable Version evaluate(RangeState state, List<Update> updates, Part.Builder part) {
         for (Update update : updates) {

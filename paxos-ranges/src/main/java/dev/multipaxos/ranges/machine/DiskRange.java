@@ -23,13 +23,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica of a range that keeps its state in a store. It runs a {@link RangeMachine}, so its results, digests and
- * snapshots equal those of a replica in the heap. Changes are written in batches, and only between two slots. The lock
- * of this object excludes the apply thread and the timer of {@link DiskRanges} from each other.
+ * A replica of a range that keeps its state in a store on disk. It runs a {@link RangeMachine}, so its results, digests
+ * and snapshots equal those of a replica in the heap. Changes collect in a cache. They are written in batches, and only
+ * between two slots. The apply thread and the timer of {@link DiskRanges} both lock this object, so they never use it
+ * concurrently.
  */
 final class DiskRange implements ManagedStateMachine<Request, Answer> {
 
-    /** Changes of this size are written without waiting for the timer, so that no write delays the range for long. */
+    /**
+     * Once the unwritten changes reach this size, they are written without waiting for the timer. Each write thus stays
+     * small, and does not delay the range for long.
+     */
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final long RECLAIMED_BYTES_MIN = 1 << 20;
@@ -173,7 +177,10 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
         wasUsed = false;
     }
 
-    /** A store that receives few writes might otherwise keep the deleted data indefinitely. */
+    /**
+     * Asks the store to free disk space after the range has shrunk considerably. A store that receives few writes might
+     * otherwise keep the deleted data indefinitely.
+     */
     private void reclaimIfShrunk() {
         long bytes = generation.versions.bytes();
         if (peakBytes > 3 * bytes + RECLAIMED_BYTES_MIN) {
@@ -255,7 +262,10 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
         }
     }
 
-    /** Fills a new generation, and then switches to it in one write. A crash before that write keeps the old state. */
+    /**
+     * Writes the snapshot under a new key prefix (a generation), and then switches to that prefix in one write. A crash
+     * before that write keeps the old state.
+     */
     @Override
     public void install(long installedSlot, List<Entry> entries, InputStream in) throws IOException {
         deleteOtherGenerations();

@@ -33,7 +33,8 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     private static final Logger LOG = LoggerFactory.getLogger(DiskRanges.class);
     private static final int FORMAT = 1;
 
-    // Store numbers are positive, so the rows of all replicas lie between these keys.
+    // The key of each row starts with the number of its replica. These numbers are positive, so the rows of all
+    // replicas lie between these keys.
     private static final Bytes OWNER = Rows.prefix(0, 0);
     private static final Bytes END = Rows.prefix(-1, -1);
 
@@ -141,8 +142,8 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     /**
-     * {@return whether a replica with a cache of this size must free it now} A quarter of the budget is divided
-     * equally, so that a large replica cannot keep a small one from caching.
+     * {@return whether a replica with a cache of this size must free it now} Each replica may always keep an equal
+     * share of a quarter of the budget, so that a large replica cannot keep a small one from caching.
      */
     boolean mustEvict(long ownBytes) {
         return cachedBytes.get() > cacheBytes / 4 * 3 && ownBytes > cacheBytes / 4 / Math.max(1, open.size());

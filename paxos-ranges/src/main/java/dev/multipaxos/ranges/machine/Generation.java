@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The versions and library entries of a replica under one prefix of a store, with their unsaved changes. */
+/**
+ * One copy of a replica's state in a store, under its own key prefix, together with its unsaved changes. The state
+ * consists of the versions of the keys, and the library's own entries, such as sessions. Installing a snapshot creates
+ * a new generation.
+ */
 final class Generation {
 
     final int number;
@@ -43,7 +47,8 @@ final class Generation {
     /**
      * Adds all changes to the pending batch of {@link #rows}.
      *
-     * @return the head that describes the generation once that batch is written, without slot and state
+     * @return the metadata of the generation as it will be once that batch is written. The caller must add the slot and
+     *     the range's state
      */
     StoredRange.Builder save() {
         chains.save();

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps chains in a sorted map. A small hash table of recently used chains saves most searches for busy keys. A hash
- * table of all keys would need a third more memory for small values.
+ * Keeps the chains (the versions of each key) in a sorted map. A small hash table of recently used chains avoids most
+ * lookups in that map for busy keys. A hash table of all keys would need a third more memory for small values.
  */
 final class HeapChains implements Chains {
 
@@ -71,8 +71,8 @@ final class HeapChains implements Chains {
     }
 
     /**
-     * {@return the first of the two places for a key} The hash code of {@link ByteString} is not used, because it
-     * collides for most numeric keys.
+     * {@return the first of the two adjacent positions that a key may have in the hash table} The hash code of
+     * {@link ByteString} is not used, because it collides for most numeric keys.
      */
     private int slot(ByteString key) {
         int hash = 0;

@@ -21,7 +21,7 @@ import java.util.OptionalLong;
 /** The state machine of one range. An invalid request causes no exception, but gets a response that rejects it. */
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
-    /** The size of the overwritten versions that a range keeps if it has no pin. */
+    /** The total size of the overwritten versions that a range keeps, unless a backup needs more of them. */
     public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
 
     /** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
@@ -86,7 +86,10 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
                         : Messages.invalid("a time of the command is out of range"));
     }
 
-    /** In format 1, a result must have the same bytes as in earlier versions, which do not report a format. */
+    /**
+     * Completes a response. A range that still uses format 1 does not add its format to the response, because the bytes
+     * must equal those from earlier library versions.
+     */
     private Answer complete(Answer.Builder answer) {
         return answer.setClock(state.clock)
                 .setFormat(state.format == Messages.FORMAT ? 0 : state.format)

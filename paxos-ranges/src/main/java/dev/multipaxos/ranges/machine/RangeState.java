@@ -32,13 +32,16 @@ final class RangeState {
     /** How long a version remains readable after it is overwritten. */
     private static final long KEPT_MICROS = 60_000_000;
 
-    /** A larger step of the clock does not count as elapsed time for old versions. */
+    /** If the clock advances by more than this at once, that is a jump, and it does not make old versions expire. */
     private static final long JUMP_MICROS = 15_000_000;
 
     /** The size of overwritten versions that a range keeps while the heap of one of its hosts is full. */
     private static final long HIDDEN_BYTES_IF_FULL = 1 << 20;
 
-    /** The size of the versions that one command collects. A replica on disk must read them. */
+    /**
+     * The maximum size of the old versions that one command garbage-collects. It is limited because a replica on disk
+     * must read those versions.
+     */
     private static final long COLLECTED_BYTES_MAX = 4 << 20;
 
     private static final long STEP_MICROS_MIN = 100_000;
@@ -82,7 +85,10 @@ final class RangeState {
     /** The clock value at which this range stopped serving the keys of the outgoing transfer; empty until then. */
     OptionalLong sealedAt = OptionalLong.empty();
 
-    /** The outgoing keys below this key have been deleted. This only saves work, so members may differ in it. */
+    /**
+     * The outgoing keys below this key have been deleted. The field only avoids scanning them again, so its value may
+     * differ between members.
+     */
     @Nullable
     ByteString droppedBelow;
 

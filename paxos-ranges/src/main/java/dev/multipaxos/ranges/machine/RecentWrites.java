@@ -6,8 +6,8 @@ import java.util.Deque;
 import java.util.stream.Stream;
 
 /**
- * The most recently written versions of keys. Caches and transfers use this list to find out which keys have changed.
- * Only queries read the list, so it may differ between members. Owned by the apply thread.
+ * The most recently written versions of keys. Client caches, splits and merges use this list to find out which keys
+ * have changed. Only queries read the list, so it may differ between members. Owned by the apply thread.
  */
 final class RecentWrites {
 

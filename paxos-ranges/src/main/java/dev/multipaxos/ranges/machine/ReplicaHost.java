@@ -3,7 +3,10 @@ package dev.multipaxos.ranges.machine;
 import dev.multipaxos.GroupStatus;
 import java.util.Optional;
 
-/** What a replica of a range needs from its host. No method blocks, and no command's result depends on them. */
+/**
+ * The services that a replica of a range needs from its host. No method blocks, and no command's result depends on what
+ * a method returns.
+ */
 @FunctionalInterface
 public interface ReplicaHost {
 

@@ -19,8 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one replica in a {@link RangeStore}. Their keys start with the replica's store number and a generation.
- * Each installed snapshot gets a new generation, and generation 0 is the row that names the current one.
+ * The rows of one replica in a {@link RangeStore}. Each key starts with two numbers: one that identifies the replica on
+ * its host, and a generation. Each installed snapshot is written as a new generation. Generation 0 has only one row,
+ * which records the current generation.
  */
 final class Rows {
 

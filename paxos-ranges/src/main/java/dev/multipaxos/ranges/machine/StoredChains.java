@@ -15,7 +15,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps chains in a store, with a write-back cache. Scans bypass the cache, so that they cannot fill it. */
+/**
+ * Keeps the chains (the versions of each key) in a store, with a write-back cache. Scans bypass the cache, so that they
+ * cannot fill it.
+ */
 final class StoredChains implements Chains {
 
     /** The approximate heap usage of a cached chain, excluding its key and versions. */
@@ -117,7 +120,10 @@ final class StoredChains implements Chains {
         return changedBytes;
     }
 
-    /** A chain whose newest version is one row. Each block is a further row, which is read when it is needed. */
+    /**
+     * A chain that is stored in several rows: one for the newest version, and one for each block of older versions. A
+     * block is read only when it is needed.
+     */
     final class StoredChain extends Chain {
         private final boolean isCached;
         private boolean isChanged;

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransferSteps {
 
-    /** The size of the versions that one command deletes or one query examines. Other requests wait meanwhile. */
+    /**
+     * The maximum size of the versions that one command deletes or one query examines. It is limited because other
+     * requests wait meanwhile.
+     */
     static final int STEP_BYTES = 512 << 10;
 
     private TransferSteps() {}
@@ -164,7 +167,8 @@ final class TransferSteps {
         piece.getVersionsList().stream()
                 .filter(version -> keys.contains(version.getKey()))
                 .forEach(state.versions::add);
-        // A pin below the horizon has no effect, and must not replace a later pin of the same backup.
+        // A pin makes a range keep old versions for a backup. A pin at a timestamp that is no longer readable here has
+        // no effect, and must not replace a later pin of the same backup.
         piece.getPinsList().stream()
                 .filter(claim -> claim.getPin().getTimestamp() >= state.horizon())
                 .forEach(state.claims::put);
@@ -195,9 +199,9 @@ final class TransferSteps {
     }
 
     /**
-     * Returns the incoming transfer if the step carries its id and token, and null otherwise. The token is needed
-     * because a delayed driver may recreate a removed group. The new group has a different token, so it receives no
-     * keys.
+     * Returns the incoming transfer if the step carries its id and token, and null otherwise. The token is a number
+     * that the receiving range stores when it starts to expect the keys. It is needed because a delayed driver may
+     * recreate a group that was removed. The new group has a different token, so it receives no keys.
      */
     private static @Nullable Arrival taking(RangeState state, Arrival step) {
         Arrival taking = state.taking;

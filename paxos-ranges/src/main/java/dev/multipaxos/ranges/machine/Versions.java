@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Versions {
 
-    /** The size of a version, excluding its key and value. It approximates heap usage, and is part of the format. */
+    /**
+     * The size of a version, excluding its key and value. It approximates heap usage. It must not change, because the
+     * replicated state depends on the computed sizes.
+     */
     static final int OVERHEAD_BYTES = 160;
 
     /**

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Releases the claims of a range whose owners have stopped renewing them. It uses the leader's monotonic clock, so
- * wrong wall clocks have no effect. A new leader starts each timeout again. One check runs at a time.
+ * Releases the claims on a range when their owners stop renewing them. A claim reserves keys for a transaction, keeps
+ * old versions for a backup, or limits the range's growth. The timeouts use the leader's monotonic clock, so wrong wall
+ * clocks have no effect. A new leader starts each timeout again. One check runs at a time.
  */
 final class ClaimExpiry {
 

@@ -19,8 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the ranges of a host from growing when they reach their share of its heap. A follower cannot refuse a command,
- * so the guard puts a claim into the log of each range that grows, and all replicas then refuse alike. Thread-safe.
+ * Stops the ranges of a host from growing when they reach their share of its heap. A follower cannot refuse a command
+ * on its own, because all replicas must reach the same result. The guard therefore proposes a <i>claim</i> to each
+ * range that grows. The claim makes all replicas discard their overwritten versions (their history) and, if that is not
+ * enough, refuse new data. It expires unless it is renewed. Thread-safe.
  */
 public final class HeapGuard {
 
@@ -77,12 +79,18 @@ public final class HeapGuard {
         }
     }
 
-    /** Discarding history is enough unless the current data exceeds the limit, or discarding does not keep up. */
+    /**
+     * {@return whether new data must be refused} That is the case if the data exceeds the limit even without its
+     * history, or if history is not discarded fast enough.
+     */
     private boolean mustRefuse(long limit) {
         return bytes - overwrittenBytes > limit || bytes - limit > limit / 8;
     }
 
-    /** Claims need format 2. A host that leads no range may have to ask the directory for the format first. */
+    /**
+     * Proposes the claim to a range. That is possible only if all hosts support format 2 of the requests. A host that
+     * leads no range may not know this yet, and first asks the directory (the group that maps keys to ranges).
+     */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()
                 .setClaim(claim.toBuilder()
@@ -99,7 +107,7 @@ public final class HeapGuard {
     }
 
     /**
-     * Renews the claims, or releases them once 5% of the limit are free.
+     * Renews the claims, or releases them once the heap usage is 5% below the limit.
      *
      * @param isHosted tells whether this host still has a replica of a range
      */

@@ -128,7 +128,8 @@ final class RangeMaintainer {
             clock = clockNow;
             clockMovedNanos = nanos;
         }
-        // One command collects only a limited amount, so a large drop suggests that more is due.
+        // One command collects only a limited amount. If the overwritten versions have shrunk by a lot, more of them
+        // are probably ready to be collected.
         boolean hasBacklog = overwrittenBytes - summary.getOverwrittenBytes() >= BACKLOG_BYTES;
         overwrittenBytes = summary.getOverwrittenBytes();
         return summary.getHasOldVersions() && (hasBacklog || nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS)

@@ -120,7 +120,10 @@ final class SplitMergePolicy {
         return isDue() ? compare(summary, now) : Futures.done();
     }
 
-    /** The additional history that a backup keeps is temporary, so it is no reason for a split. */
+    /**
+     * {@return the range's size without the additional old versions that it keeps for a backup} Those versions are
+     * temporary, so they are no reason for a split.
+     */
     private static long unpinnedBytes(Summary summary) {
         return summary.getBytes() - Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
     }
@@ -141,7 +144,10 @@ final class SplitMergePolicy {
                 });
     }
 
-    /** Searches in several queries, so that other requests can run between them. */
+    /**
+     * Searches for the key at which to split. The search takes several queries, so that other requests can run between
+     * them.
+     */
     private CompletableFuture<Summary> findMiddle(Measure measure, MiddleSearch search) {
         return caller.read(
                         range,
@@ -154,7 +160,8 @@ final class SplitMergePolicy {
 
     private CompletableFuture<Void> compare(Summary summary, Count now) {
         comparedNanos = now.nanos();
-        // A merge could end a backup, because the neighbour may no longer have the history that the backup reads.
+        // Do not merge during a backup. The backup could fail, because the neighbour may no longer have the old
+        // versions that the backup reads.
         if (summary.getBytes() >= policy.mergeBytes()
                 || summary.getClaimsList().stream().anyMatch(Claim::hasPin)) {
             own = null;

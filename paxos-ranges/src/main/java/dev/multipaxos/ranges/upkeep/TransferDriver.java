@@ -43,12 +43,17 @@ final class TransferDriver {
 
     private static final int ROUNDS_MAX = 8;
 
-    /** Limits the first round to 32 MB/s. Later rounds must catch up with the writers, and are not limited. */
+    /**
+     * Limits the first round of copying to 32 MB/s. Later rounds must catch up with the writers, and are not limited.
+     */
     private static final long NANOS_PER_BYTE = 31;
 
     private static final int CHUNKS_IN_FLIGHT = 4;
 
-    /** The source's previous leader counts as still copying if it reads a chunk within this time. */
+    /**
+     * The source range's previous leader may still be running its own driver. That driver counts as active as long as
+     * it reads at least one chunk in each interval of this length.
+     */
     private static final long OTHER_DRIVER_NANOS = 500_000_000;
 
     private final Caller caller;

@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates checks and additions. Ranges and clients share this code, so that both reach the same result. */
+/**
+ * Evaluates a transaction's {@code require} and {@code add} operations. Ranges and clients share this code, so that
+ * both reach the same result.
+ */
 public final class Counters {
 
     private Counters() {}

@@ -30,7 +30,10 @@ public final class Messages {
     /** The format of the directory, and of a range until a command upgrades it. */
     public static final int FORMAT = 1;
 
-    /** The format that adds updates, claims and batches. It is used only when all hosts can read it. */
+    /**
+     * The format that adds updates (checks and additions), claims (such as key reservations) and batches of requests.
+     * It is used only when all hosts can read it.
+     */
     public static final int FORMAT_2 = 2;
 
     /** The library's feature level from which hosts read {@link #FORMAT_2}. */

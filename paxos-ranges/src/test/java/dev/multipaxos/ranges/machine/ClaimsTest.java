@@ -21,6 +21,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the claims on a range. A reservation gives a transaction priority on its keys, a pin keeps old versions for a
+ * backup, and a size limit slows down the writers.
+ */
 class ClaimsTest {
 
     private final LocalRange range = new LocalRange(GroupNames.FIRST);
@@ -55,7 +59,7 @@ class ClaimsTest {
     }
 
     @Test
-    void queued_blind_writes_do_not_wait_for_each_other() {
+    void transactions_that_reserve_a_key_only_for_writing_do_not_wait_for_each_other() {
         Reservation blind = Reservation.newBuilder().addWrites(bytes("x")).build();
         claim(Claim.newBuilder().setId(1).setReservation(blind));
 
@@ -75,7 +79,7 @@ class ClaimsTest {
     }
 
     @Test
-    void a_reserved_write_blocks_read_locks_but_no_reads() {
+    void a_key_reserved_for_writing_can_be_read_but_not_locked_for_reading() {
         reserve(1, 1);
         Part.Builder reader = writing("z", "1").addReads(Relied.newBuilder().setKeys(keys("w", "y")));
 

@@ -139,7 +139,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void the_split_point_divides_size_or_load_in_half_and_does_not_exist_if_a_single_key_is_hot() {
+    void the_split_point_halves_the_size_or_load_unless_a_single_key_is_hot() {
         IntStream.range(0, 10).forEach(key -> range.put("k" + key, "1"));
         assertThat(range.describe(Measure.BYTES).getMiddle()).isEqualTo(bytes("k5"));
 
