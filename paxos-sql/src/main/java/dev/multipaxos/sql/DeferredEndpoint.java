@@ -25,14 +25,15 @@ final class DeferredEndpoint implements Endpoint {
                 : id.thenApply(assigned -> start.get());
     }
 
-    /** Waits for a start that is in progress. The node must be closed. */
+    /** Waits until a start that is in progress has ended. The caller must have closed the node. */
     void awaitStartOrStop() {
         started.handle((endpoint, failure) -> true).join();
     }
 
     private Endpoint await() {
         if (!started.isDone()) {
-            Futures.await(node.read(Consistency.LOCAL, () -> true)); // At the deadline, this read reports the cause.
+            // The read waits for the node to start. If the deadline passes first, its exception states the cause.
+            Futures.await(node.read(Consistency.LOCAL, () -> true));
         }
         return Futures.await(started);
     }

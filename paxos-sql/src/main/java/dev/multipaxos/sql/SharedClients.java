@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Opens JDBC connections. Those with the same servers and client settings share a client while any is open. */
+/**
+ * Opens JDBC connections. Connections with the same servers and client settings share one client, which is closed with
+ * the last of them.
+ */
 final class SharedClients {
     private static final Map<Object, Shared> CLIENTS = new HashMap<>(); // guarded by the class
 
@@ -38,7 +41,8 @@ final class SharedClients {
                 }
             });
         } catch (SQLException e) {
-            // A client refuses a restored cluster for ever, so the next connection gets a new client.
+            // After the cluster was restored from a backup, the old client refuses it for ever. The next connection
+            // therefore gets a new client.
             forget(settings, shared);
             throw e;
         }

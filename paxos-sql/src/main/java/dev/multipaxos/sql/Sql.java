@@ -46,9 +46,9 @@ public interface Sql {
     long update(String sql, @Nullable Object... arguments);
 
     /**
-     * Checks that a table exists. Transactions are serializable, so they need not declare what they read. During a
-     * rolling upgrade from a version with snapshot isolation, this still makes the transaction retry if another one
-     * changes the table before it commits.
+     * Checks that a table exists. Applications need not call this method, because transactions are serializable. It has
+     * a further effect only during a rolling upgrade from a version with snapshot isolation. The transaction is then
+     * retried if another transaction changes the table before this one commits.
      *
      * @param table the table name
      * @throws SqlException.Failed if there is no such table

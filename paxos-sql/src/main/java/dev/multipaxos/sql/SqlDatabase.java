@@ -201,12 +201,13 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Exports a backup like {@link #exportBackup(Restoration, Path)}, for a cluster that had its own limits or group.
+     * Exports a backup like {@link #exportBackup(Restoration, Path)}, for a cluster whose size limits or group id
+     * differed from the defaults.
      *
      * @param backup the backup of a SQL database, which the caller closes
      * @param file the file to create
-     * @param settings sets the group and the size limits of the temporary member to those of the cluster; {@code
-     *     Limits.alpha} must keep its default
+     * @param settings configures the temporary member that replays the backup. It must set the cluster's group and size
+     *     limits; {@code Limits.alpha} must keep its default
      * @throws IOException if the backup is incomplete or cannot be replayed, or the file already exists or cannot be
      *     written
      */

@@ -77,7 +77,7 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * Other transactions held the write lock for too long, or the transaction's reads became invalid in leader changes.
+     * Other transactions held the write lock for too long, or leader changes invalidated what the transaction had read.
      * A later retry may succeed.
      */
     public static final class Conflict extends SqlException {

@@ -77,8 +77,8 @@ final class Transactions {
             try {
                 result = sql.run(transaction);
             } catch (Exception e) {
-                // The exception may stem from what the function has read. Rethrow it only if those reads saw committed
-                // state, and otherwise run the function again.
+                // The function may have thrown because of data that it has read. Rethrow the exception only if that
+                // data was committed, and otherwise run the function again.
                 if (confirmsReads(session, e) && !sql.hasConflict()) {
                     throw e;
                 }
@@ -125,7 +125,10 @@ final class Transactions {
         }
     }
 
-    /** {@return the outcome in command format 1, during a rolling upgrade; null if that format is not in use} */
+    /**
+     * Runs the transaction in the older command format 1, which a cluster uses until all members are upgraded. Returns
+     * null if that format is not in use.
+     */
     private <T extends @Nullable Object> @Nullable Rehearsed<T> runCertified(SqlTransaction<T, ?> transaction) {
         CertifiedDatabase.Work<T> work = trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction);
         Supplier<TransactionRetry.Attempt<Optional<Rehearsed<T>>>> attempt = () -> {

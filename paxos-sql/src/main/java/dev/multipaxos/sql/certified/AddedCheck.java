@@ -12,13 +12,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. SQLite tests the existing rows
- * with the real clock and time zone here, although it forbids both when a row is written. Logs of earlier versions
- * contain such statements.
+ * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. Logs of earlier versions
+ * contain such statements. SQLite normally forbids a CHECK constraint to use the clock or the time zone. However, it
+ * allows both while it tests the existing rows against a new constraint.
  *
- * <p>The rows are tested with the command's log timestamp as the current time, which gives the result that members got
- * when they applied the command without delay. If the log cannot reproduce the expression, the result of the successful
- * speculative run before the proposal stands.
+ * <p>This class tests the rows with the command's log timestamp as the current time. That gives the result that members
+ * got when they applied the command without delay. If the expression depends on anything else that differs between
+ * members, the rows are not tested. The constraint then counts as satisfied, because the statement succeeded in a trial
+ * run before it was proposed.
  */
 final class AddedCheck {
     private final SqlText statement;

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides in log order whether a transaction may commit, and applies its writes. Every member reaches the same
- * decision, because all inputs are replicated: the command, the rows, the schema, and the slot of each table's last
- * change.
+ * Decides in log order whether a transaction may commit, and applies its writes. The command holds the rows that the
+ * transaction changed in a trial run on one member. Every member reaches the same decision, because all inputs are
+ * replicated: the command, the rows, the schema, and the slot of each table's last change.
  */
 final class Certification {
     private static final Logger LOG = LoggerFactory.getLogger(Certification.class);
@@ -85,7 +85,7 @@ final class Certification {
         return null;
     }
 
-    /** Logs an error if this member lacks a migration that the transaction's member had already applied. */
+    /** Logs an error if this member lacks a migration that had been applied on the member that ran the transaction. */
     private void reportMissingMigration(long slot, Schema schema, Commit commit) {
         if (commit.getSchema() > schema.number() && commit.getSchema() != reportedSchema) {
             reportedSchema = commit.getSchema();
@@ -99,7 +99,7 @@ final class Certification {
         }
     }
 
-    /** Validates a command. A member's speculative run never produces an invalid command, but a custom client might. */
+    /** Validates a command. A member's trial run never produces an invalid command, but a custom client might. */
     private static @Nullable String problem(Schema schema, Commit commit) {
         int tables = schema.tables().size();
         for (int table : commit.getReliedOnList()) {
@@ -211,7 +211,7 @@ final class Certification {
         return Answer.newBuilder().setConflict(what).build();
     }
 
-    /** Turns an error that every member gets into the result, and throws any other. */
+    /** Returns an error as the command's result if every member gets the same error. Throws any other error. */
     private static Answer refused(SQLException e) throws SQLException {
         if (!Connections.isDeterministic(e)) {
             throw e;

@@ -16,8 +16,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a client work with a cluster that still uses command format 1. The client switches to format 2 when a member
- * reports the upgrade, and never switches back, so no transaction is submitted in both formats. Thread-safe.
+ * Lets a client work with a cluster that still uses the older command format 1, because not all members are upgraded.
+ * The client switches to format 2 when a member reports the upgrade, and never switches back, so no transaction is
+ * submitted in both formats. Thread-safe.
  */
 public final class CertifiedClient {
     private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -26,7 +26,10 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
-/** A member's database before the upgrade to command format 2. Owned by the apply thread. */
+/**
+ * A member's database before the upgrade to command format 2. In format 1, a transaction first runs on one member and
+ * is rolled back (its trial run). The rows that it changed are then proposed. Owned by the apply thread.
+ */
 public final class CertifiedDatabase {
 
     /**
@@ -167,7 +170,7 @@ public final class CertifiedDatabase {
         }
     }
 
-    /** Runs a client's batch speculatively. The response has any failure of its statements. */
+    /** Performs the trial run of a client's batch. If a statement fails, the response reports the failure. */
     public Answer rehearse(long slot, Rehearse batch) throws SQLException {
         Rehearsed<List<Result>> rehearsed = rehearse(slot, batch.getReadOnly(), transaction -> run(transaction, batch));
         Throwable thrown = rehearsed.thrown();

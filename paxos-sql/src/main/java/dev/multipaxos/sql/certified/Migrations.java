@@ -15,7 +15,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 
-/** Applies the schema migrations of command format 1, whose SQL text runs on every member. */
+/**
+ * Applies the schema migrations of command format 1. A migration is first tried on one member and rolled back (its
+ * trial run). Its SQL text is then proposed, and runs on every member.
+ */
 final class Migrations {
     private final Statements statements;
     private final String engine; // the version of SQLite
@@ -163,8 +166,8 @@ final class Migrations {
 
     /**
      * Handles a migration that behaves differently than in its trial run.
-     * @return the refusal if this member has the trial run's SQLite version, because the command then cannot have come
-     *     from a trial run
+     * @return the refusal, if the command states the same SQLite version as this member has. A real trial run would
+     *     then have behaved in the same way, so the command cannot have passed one
      * @throws IllegalStateException if the versions differ, because continuing would give this member a different
      *     schema than the others
      */

@@ -10,8 +10,9 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Digests a sample of rows, the same on every member, to detect divergence. The slot selects the table, and also the
- * start key if the table's key is a number. Otherwise the sample is the rows with the lowest keys.
+ * Computes a digest of a sample of rows, to detect divergence. The slot number is the seed for choosing the table, so
+ * every member takes the same sample. If the table's key is a number, the seed also determines the first key of the
+ * sample. Otherwise the sample starts at the lowest key.
  */
 final class SampledDigest {
     private static final int ROWS = 1_000;

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tracks the keys that AUTOINCREMENT assigns. A lagging member could reassign a key that another member has since
- * assigned to a row that is now deleted. An assigned key is therefore valid only if the table has assigned no other key
- * since the trial run.
+ * Tracks the keys that AUTOINCREMENT assigns, because it must never reuse a key. A transaction gets its keys in a trial
+ * run on one member, before it is proposed. If that member lags, it may pick a key that another member has already
+ * assigned. No duplicate key reveals this if the other row has since been deleted. An assigned key is therefore valid
+ * only if the table has assigned no other key since the trial run.
  */
 final class Sequences {
     private Sequences() {}

@@ -19,7 +19,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Retries a transaction until the data that it relied on is unchanged between its trial run and its slot in the log.
+ * Retries a transaction until it commits without a conflict. Each attempt has a trial run on one member, whose changes
+ * are then proposed. The attempt conflicts if the data that it relied on changes between the trial run and its slot in
+ * the log.
  */
 public final class TransactionRetry {
     public static final int MAX = 50;

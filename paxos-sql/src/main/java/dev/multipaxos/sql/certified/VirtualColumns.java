@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps virtual generated columns out of the tables while a snapshot is loaded. SQLite computes them for each inserted
- * row, but ADD COLUMN accepts an expression that fails for an existing row. The columns take no space, so the rows are
- * stored identically without them.
+ * Keeps virtual generated columns out of the tables while a snapshot is loaded. A table may have a virtual column whose
+ * expression fails for some rows, because ADD COLUMN does not evaluate it for existing rows. SQLite does evaluate it
+ * for each inserted row, so loading those rows would fail. The columns take no space, so the rows are stored
+ * identically without them.
  */
 final class VirtualColumns {
     private final Connection connection;
@@ -23,7 +24,7 @@ final class VirtualColumns {
         this.connection = connection;
     }
 
-    /** Creates a table without the virtual columns that nothing else in the table depends on. */
+    /** Creates a table, but omits each virtual column on which nothing else in the table depends. */
     void createWithout(String definition) throws SQLException {
         boolean mayHaveAny = SqlText.statements(definition).stream().anyMatch(statement -> statement.has("AS"));
         Connections.run(connection, mayHaveAny ? reduce(definition) : definition);

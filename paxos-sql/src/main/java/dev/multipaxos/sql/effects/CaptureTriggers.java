@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * triggers before all others.
  *
  * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new
- * one. That search can miss a row if a unique index has an expression or a generated column: the trigger does not know
- * an automatic rowid, and its values have no affinity. For such a table, each version of a row is also copied to a
- * temporary table. Members apply those versions with REPLACE, which deletes the same rows as on the leader.
+ * one. That search can miss a row if a unique index has an expression or a generated column. The reason is that a
+ * BEFORE trigger does not yet know an automatic rowid, and sees values that have no type affinity. For such a table,
+ * each version of a row is also copied to a temporary table. Members apply those versions with REPLACE, which deletes
+ * the same rows as on the leader.
  */
 final class CaptureTriggers {
     /** The SQL function that reports a changed row. Its arguments are a table id and a rowid. */

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 import org.sqlite.core.Codes;
 
-/** Collects the keys that {@link CaptureTriggers} report, and turns them into effects. */
+/**
+ * Collects the keys of the changed rows, which {@link CaptureTriggers} report. It turns them into effects: the row
+ * changes that the leader replicates to the members.
+ */
 final class ChangeTracker {
     private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
     private static final long BYTES_TO_FLUSH = 1 << 20;
@@ -221,7 +224,8 @@ final class ChangeTracker {
     }
 
     /**
-     * Appends the current image or the deletion of each changed row, and forgets the keys.
+     * Appends an effect for each changed row, and forgets the keys. The effect is the row's current values, or its
+     * deletion.
      *
      * @return whether a table with AUTOINCREMENT has changed
      */

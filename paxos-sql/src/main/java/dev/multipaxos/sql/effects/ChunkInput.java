@@ -9,7 +9,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.sql.SQLException;
 
-/** Reads the effects of a large batch: its stored chunks, one at a time, and then the bytes in the batch itself. */
+/**
+ * Reads the effects (row and schema changes) of a batch that is too large for one command. The first bytes were sent
+ * ahead in chunks, which are stored in the database and read one at a time. The remaining bytes are in the batch
+ * itself.
+ */
 final class ChunkInput extends InputStream {
 
     /** Reports a failure of this member's database. An {@link IOException} would mean that the batch is malformed. */

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the batches of the log to a member's database, inside the transaction of a slot. No trigger, foreign key
- * action or CHECK constraint runs: the effects already contain their results. Owned by the apply thread.
+ * Applies the batches of the log to a member's database, inside the transaction of a slot. A batch holds the effects
+ * (row and schema changes) of transactions that the leader has executed. No trigger, foreign key action or CHECK
+ * constraint runs, because the effects already contain their results. Owned by the apply thread.
  */
 public final class EffectApplier {
     private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
@@ -74,7 +75,10 @@ public final class EffectApplier {
         return changed;
     }
 
-    /** Stores a chunk (a part of a large batch) that was executed on top of the last applied batch. */
+    /**
+     * Stores a chunk, which is a part of a large batch. The leader must have executed that batch directly after the
+     * last applied batch.
+     */
     public void store(Chunk chunk) throws SQLException {
         String sql = "REPLACE INTO paxos_chunk VALUES(?,?,?)";
         statements.run(
@@ -86,14 +90,14 @@ public final class EffectApplier {
     }
 
     /**
-     * Applies a batch that was executed on top of the last applied batch.
+     * Applies a batch. The leader must have executed it directly after the last applied batch.
      *
      * @param aloneInTransaction whether nothing else has been written in the open transaction
      * @return null on success; otherwise why every member rejects the batch. No leader produces such a batch
      * @throws SQLException if this member's database fails; the node must stop
      */
     public @Nullable String apply(Batch next, long logMillis, boolean aloneInTransaction) throws SQLException {
-        // Use a savepoint only if earlier writes must survive a rejection: it makes SQLite copy every changed page.
+        // A savepoint makes SQLite copy every changed page, so use one only if earlier writes must survive a rejection.
         if (!aloneInTransaction) {
             statements.run("SAVEPOINT paxos_batch");
         }

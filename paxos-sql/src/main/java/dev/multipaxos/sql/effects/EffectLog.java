@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The encoded effects of one batch. A large batch overflows into a temporary file. One thread at a time uses it. */
+/**
+ * The encoded effects (row and schema changes) of one batch of transactions. A large batch overflows into a temporary
+ * file. One thread at a time uses an instance.
+ */
 public final class EffectLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EffectLog.class);
     private static final int BUFFER_BYTES_MAX = 2 << 20;
@@ -43,7 +46,8 @@ public final class EffectLog implements AutoCloseable {
      */
     public void append(Effect effect) {
         int bytes = CodedOutputStream.computeMessageSizeNoTag(effect);
-        // Receipts and sequences bypass the size limit and the file: their transaction has finished, and must not fail.
+        // Receipts (responses stored for retries) and AUTOINCREMENT counters are appended after their transaction has
+        // finished, when it must no longer fail. They therefore bypass the size limit and the file.
         boolean mayFail = !effect.hasReceipt() && !effect.hasSequences();
         if (mayFail && size() + bytes > SqlLimits.EFFECT_BYTES) {
             throw new SqlFailure(
@@ -78,7 +82,7 @@ public final class EffectLog implements AutoCloseable {
         bufferBytes = 0;
     }
 
-    /** Discards the effects after an earlier {@link #size}. */
+    /** Discards the effects that were appended since {@link #size} returned the given value. */
     public void truncate(long size) {
         overflowBytes = Math.min(overflowBytes, size);
         bufferBytes = (int) (size - overflowBytes);

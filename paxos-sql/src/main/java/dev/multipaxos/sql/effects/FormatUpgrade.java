@@ -59,8 +59,8 @@ public final class FormatUpgrade {
     }
 
     /**
-     * Makes {@code sqlite_sequence} equal on all members. A member that has installed a snapshot has its rows in the
-     * order of their names, and lacks the table if the last table with AUTOINCREMENT was dropped.
+     * Makes {@code sqlite_sequence} equal on all members. It can differ on a member that has installed a snapshot.
+     * There, the rows are ordered by name, and the table is missing if the last table with AUTOINCREMENT was dropped.
      */
     private static void normalizeSequences(StatementCache statements) throws SQLException {
         if (applicationTables(statements).stream()

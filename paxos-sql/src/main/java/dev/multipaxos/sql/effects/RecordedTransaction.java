@@ -23,8 +23,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one transaction in a savepoint of the {@link Workspace}, and appends its effects to the batch. After a
- * failure that is marked as rolled back, the caller must call {@link #abort}.
+ * Executes one transaction on the leader, in a savepoint of the {@link Workspace}. Its effects (row and schema changes)
+ * are appended to the batch that will be proposed. If a method throws a {@link SqlFailure} that is marked as rolled
+ * back, the caller must call {@link #abort}.
  */
 public final class RecordedTransaction {
     private static final int CACHED_BYTES_MAX = 16 << 10;
@@ -259,7 +260,8 @@ public final class RecordedTransaction {
         Catalog before = workspace.catalog();
         if (parsed.kind() == Kind.DROP_TABLE && !workspace.settings().getForeignKeysOff()) {
             workspace.track(); // Dropping a table runs the foreign key actions of its children.
-            // Mark all rows as changed: FAIL can stop the DROP and leave the table with some rows deleted.
+            // Mark all rows as changed. A trigger or constraint with the FAIL action can stop the DROP, and leave the
+            // table with some rows deleted.
             if (before.hasFailClause()) {
                 tracker.markAll(before, parsed.name());
             }

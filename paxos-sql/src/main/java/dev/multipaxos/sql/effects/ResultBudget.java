@@ -6,7 +6,7 @@ import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 
-/** Bounds the rows that one step of a transaction returns, which the leader holds in its heap all at once. */
+/** Limits the size of the rows that a statement or batch returns, because the leader holds them all in its heap. */
 public final class ResultBudget {
     private final HeapBudget heap = new HeapBudget();
     private final boolean withCommit;

@@ -11,8 +11,8 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Digests a sample of rows, the same on every member, to detect divergence. The slot selects the table, and also the
- * first rowid. The sample includes rowids and generated columns.
+ * Computes a digest of a sample of rows, to detect divergence. The slot number determines the table and the first
+ * rowid, so every member takes the same sample. The sample includes rowids and generated columns.
  */
 public final class RowDigest {
     private static final int ROWS = 1_000;

@@ -17,9 +17,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Makes the hidden rowids of a table (those without an INTEGER PRIMARY KEY alias) equal on all members, because format
- * 1 let them differ. The rows are rewritten while the connection sees only a plain table with the same stored columns,
- * so no foreign key, constraint or generated column can interfere. The indexes are rebuilt afterwards.
+ * Makes the hidden rowids of a table equal on all members, because the older command format 1 let them differ. A rowid
+ * is hidden if the table has no INTEGER PRIMARY KEY. While the rows are rewritten, the connection sees only a plain
+ * table with the same stored columns, so no foreign key, constraint or generated column can interfere. The indexes are
+ * rebuilt afterwards.
  */
 final class TableRewriter {
     private final StatementCache statements;
@@ -48,8 +49,9 @@ final class TableRewriter {
     }
 
     /**
-     * Numbers the rows in the order of their primary key, if the table has a hidden rowid. Format 2 cannot address a
-     * rowid whose names are all taken by columns, so such a table becomes a table without rowid.
+     * Numbers the rows in the order of their primary key, if the table has a hidden rowid. If the table has columns
+     * named rowid, _rowid_ and oid, no statement can address the real rowid, which format 2 needs. Such a table
+     * therefore becomes a WITHOUT ROWID table.
      */
     void run() throws SQLException {
         // The index of a primary key includes the rowid, as column -1, only if the rowid is hidden.

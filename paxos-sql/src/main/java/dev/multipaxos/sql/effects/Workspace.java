@@ -75,7 +75,8 @@ public final class Workspace implements AutoCloseable {
     /**
      * Begins a batch.
      *
-     * @param changesSchema whether the first transaction changes the schema. It may then not need the capture triggers
+     * @param changesSchema whether the first transaction changes the schema. If so, the triggers that capture changed
+     *     rows are not installed yet, because the transaction may not need them
      * @return the number of the last applied batch
      */
     public long begin(boolean foreignKeysOff, boolean changesSchema) throws SQLException {
@@ -167,8 +168,9 @@ public final class Workspace implements AutoCloseable {
     }
 
     /**
-     * Makes changes() return the count of the caller's last write, if the statement may use that value. The function
-     * cannot simply be replaced, because inside a trigger it counts the trigger's own statements.
+     * Makes SQLite's changes() return the count of the caller's last write, if the statement may use that value. The
+     * connection is shared, so it may hold another count. The function cannot simply be replaced, because inside a
+     * trigger it counts the trigger's own statements.
      */
     void restoreChanges(ParsedStatement statement) throws SQLException {
         if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.

@@ -169,7 +169,10 @@ final class CellReader {
         return (int) toLong(cell) != 0;
     }
 
-    /** Like SQLite, this converts the digits at the start of text, and saturates. */
+    /**
+     * Converts a value to a long as SQLite does. For text, the leading digits count. A number that is out of range
+     * becomes the nearest long.
+     */
     static long toLong(Cell cell) {
         if (cell.hasInteger() || isNull(cell)) {
             return cell.getInteger();

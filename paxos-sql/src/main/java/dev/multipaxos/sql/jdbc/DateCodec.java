@@ -106,7 +106,10 @@ final class DateCodec {
         return parsed;
     }
 
-    /** {@return the date and time as written, or else in the default zone; null for NULL and empty text} */
+    /**
+     * {@return the local date and time; null for NULL and empty text} They are taken from the text as written if
+     * possible, and otherwise computed in the default zone.
+     */
     @Nullable
     LocalDateTime toLocal(Cell cell) throws SQLException {
         TemporalAccessor iso = parseIso(cell);
@@ -117,7 +120,7 @@ final class DateCodec {
         return timestamp == null ? null : timestamp.toLocalDateTime();
     }
 
-    /** {@return the point in time in the zone that is written, or else in the default zone} */
+    /** {@return the point in time, in the zone that the text specifies, or else in the default zone} */
     @Nullable
     ZonedDateTime toZoned(Cell cell) throws SQLException {
         TemporalAccessor iso = parseIso(cell);
