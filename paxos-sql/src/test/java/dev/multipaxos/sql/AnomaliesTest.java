@@ -21,8 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tries to provoke the isolation anomalies that the Hermitage test suite lists. Each transaction uses JDBC on another
- * member, and each schedule runs with every assignment of the transactions to the leader and the followers.
+ * Tries to provoke the isolation anomalies that the Hermitage test suite lists. Each transaction uses JDBC on a
+ * different member. Each schedule (an interleaving of statements) runs with every assignment of the transactions to the
+ * leader and the followers.
  */
 class AnomaliesTest {
     private static Trio trio;
@@ -31,8 +32,9 @@ class AnomaliesTest {
      * A schedule on the table {@code item}, whose rows 1 and 2 start with the values 10 and 20.
      *
      * @param steps one statement per line, after the letter of its transaction
-     * @param immediate the values that each transaction reads and how it ends, and the final values, in immediate mode
-     * @param deferred the same in deferred mode
+     * @param immediate the expected reads, outcomes and final values in immediate mode, in which a transaction takes
+     *     the write lock at its first statement
+     * @param deferred the same for deferred mode, in which a transaction takes the lock at its first write
      */
     private record Schedule(String anomaly, String steps, String immediate, String deferred) {
         @Override

@@ -18,7 +18,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Generates commands of format 1. Some of the write sets match the current rows, and others cause conflicts. */
+/**
+ * Generates commands of format 1 (the older protocol), which list the changed rows with digests of their previous
+ * content. Some commands match the current rows, and others cause conflicts.
+ */
 class CertifiedWorkload implements Workload<Request, Answer>, SteppedMachine.Observer {
     static final int KEYS = 4;
     static final int VALUES = 3;

@@ -173,7 +173,10 @@ class CheckpointsTest {
         }
     }
 
-    /** A truncation is skipped if it coincides with a tick of the sequencer. The next checkpoint requests it again. */
+    /**
+     * Repeats checkpoints until the WAL is truncated. A truncation is skipped if the sequencer (which executes
+     * transactions) is busy at that moment, and the next checkpoint requests it again.
+     */
     private static void checkpointUntilWalIsEmpty(LocalMember member, Path directory) throws Exception {
         Await.until("the WAL is empty", () -> {
             member.machine().checkpoint();

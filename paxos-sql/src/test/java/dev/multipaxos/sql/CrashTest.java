@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Simulates a crash and a power loss at every crash point. The database must recover and then match a database that did
- * not crash.
+ * Simulates a crash and a power loss at every crash point, which is a step that the code reports to a test hook. The
+ * database must recover and then match a database that did not crash.
  */
 class CrashTest {
 

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A slot that changes no rows is not stored while a transaction holds the write lock. */
+/**
+ * Tests deferred slots. If a slot changes no rows while a transaction holds the write lock, the slot is not stored in
+ * the database immediately, but together with a later slot.
+ */
 class DeferredSlotsTest {
     private static final long STORED = 2;
     private static final long DEFERRED = 3;

@@ -137,7 +137,7 @@ class DifferentialTest {
                         .retention(Retention.defaults().withKeepBytes(0).withUnverifiedSnapshotLogBytes(0)));
     }
 
-    /** {@return every kind of fault, and more of the quickest kind, in random order} */
+    /** {@return every kind of fault in random order, with extra leadership transfers because those are quick} */
     private static List<Fault> schedule(long seed) {
         List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
         faults.addAll(Collections.nCopies(4, Fault.LEADERSHIP_TRANSFER));
@@ -173,7 +173,8 @@ class DifferentialTest {
     }
 
     private void check(Trio trio) throws SQLException {
-        // Transactions with an unknown outcome may still wait for the write lock, but not after this one.
+        // Transactions with an unknown outcome may still be waiting for the write lock. Once this later transaction has
+        // committed, none of them is left in the queue.
         commit(TransactionPlan.empty(ids.incrementAndGet()), trio);
         List<Long> journal =
                 trio.member(1).query(Consistency.LINEARIZABLE, "SELECT id FROM journal ORDER BY position").stream()

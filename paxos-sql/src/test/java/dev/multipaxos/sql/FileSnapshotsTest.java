@@ -29,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the snapshots and the digest of format 2. Such a snapshot is a copy of the database file. */
+/**
+ * Tests the snapshots and the state digest of command format 2 (the current protocol). In this format, a snapshot is a
+ * copy of the database file.
+ */
 class FileSnapshotsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path scratch;

@@ -310,7 +310,7 @@ class FormatUpgradeTest {
         assertDigestsEqual();
     }
 
-    /** The slot selects the sample, so many slots cover all tables. */
+    /** A digest covers a sample of rows that depends on the slot, so many slots are needed to cover all tables. */
     private void assertDigestsEqual() {
         for (long slot = 1; slot <= 20; slot++) {
             LocalMember.At at = new LocalMember.At(slot, LocalMember.LOG_TIME);

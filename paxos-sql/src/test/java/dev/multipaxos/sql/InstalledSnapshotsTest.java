@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a member that has installed a snapshot of format 1 behaves like the member that created the snapshot.
- * {@link FileSnapshotsTest} covers format 2.
+ * Tests snapshots of command format 1 (the older protocol). A member that has installed such a snapshot must behave
+ * like the member that created it. {@link FileSnapshotsTest} covers format 2.
  */
 class InstalledSnapshotsTest {
     private final List<List<Request>> log = new ArrayList<>();

@@ -264,7 +264,10 @@ class JdbcStatementsTest {
         }
     }
 
-    /** Spring tries the conversion and then falls back on its own. HikariCP closes the connection on 0A000. */
+    /**
+     * Spring tries the driver's conversion first, and converts the value itself if that fails. The SQLSTATE must not be
+     * 0A000, which would make HikariCP close the connection.
+     */
     @Test
     void an_unsupported_conversion_has_a_state_that_does_not_make_a_pool_close_the_connection() {
         assertState("0AS02", () -> read("EUR", Currency.class));

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.sqlite.SQLiteErrorCode;
 
-/** Transactions, timeouts and streaming, embedded in the leader, embedded in a follower, and remote. */
+/** Tests transactions, timeouts and streaming. The driver runs in the leader, in a follower or in a remote client. */
 class JdbcTransactionsTest {
     private static final String ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
     private static JdbcCluster cluster;

@@ -76,7 +76,7 @@ public final class LocalMember implements AutoCloseable {
     private volatile @Nullable Throwable stopped; // why applying a proposed command failed
 
     /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
-    @SuppressWarnings("NullAway") // Transactions uses its node only in format 1.
+    @SuppressWarnings("NullAway") // The node is null, but only format 1 uses it.
     public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints, Timeouts timeouts)
             throws IOException {
         this.log = log;
@@ -285,7 +285,10 @@ public final class LocalMember implements AutoCloseable {
                 "the database is new, or has been upgraded");
     }
 
-    /** Rehearses a transaction and appends its command. Returns an empty result if it made no writes. */
+    /**
+     * Runs a transaction speculatively, and appends the resulting command. Returns an empty result if it made no
+     * writes.
+     */
     public Answer transactInFormat1(SqlTransaction<?, ?> transaction) {
         Rehearsed<?> rehearsed = rehearse(transaction);
         if (rehearsed.thrown() instanceof RuntimeException known) {
@@ -356,7 +359,10 @@ public final class LocalMember implements AutoCloseable {
             });
         }
 
-        /** Only a member that has stopped calls another leader. This exception ends the session's retries. */
+        /**
+         * Throws, to end the session's retries. Every running member considers itself the leader, so this method is
+         * called only on a member that has stopped.
+         */
         @Override
         public CompletableFuture<Answer> callLeader(Request request, Duration deadline) {
             throw new IllegalStateException("the member has stopped", stopped);

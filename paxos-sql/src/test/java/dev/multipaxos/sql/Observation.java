@@ -12,7 +12,10 @@ import java.util.List;
 record Observation(TransactionPlan plan, End end, List<String> outcomes, long startNanos, long endNanos) {
     /** How the transaction has ended. */
     enum End {
-        /** The transaction has run to its end, which may be an error of SQLite. All outcomes are binding. */
+        /**
+         * The transaction has run to its end, which may be an error of SQLite. A serial replay must reproduce all its
+         * outcomes.
+         */
         COMPLETE,
         /** The cluster has rolled the transaction back, for example because of a conflict. */
         ABORTED,

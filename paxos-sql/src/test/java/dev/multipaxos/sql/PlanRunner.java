@@ -17,7 +17,7 @@ import org.sqlite.SQLiteException;
 
 /** Runs one generated transaction on a cluster, and records what its caller sees. */
 final class PlanRunner {
-    /** Parts of the messages of the failures that plain SQLite does not have, and that roll the transaction back. */
+    /** Message fragments that identify failures which only a cluster has, and which roll the transaction back. */
     private static final List<String> ABORTS = List.of(
             "without running a statement", // the idle timeout
             "through a foreign key with an ON DELETE action"); // the refusal to lose rows in a table rebuild
@@ -36,7 +36,10 @@ final class PlanRunner {
                 plan.api() == Api.TRANSACT ? () -> runner.transact(member) : () -> runner.inSession(member.sessions()));
     }
 
-    /** A client has no {@code transact}, and runs such a plan in immediate mode. */
+    /**
+     * Runs a plan on a remote client. A client has no method {@code transact}, so a plan for that API runs as an
+     * ordinary transaction in immediate mode.
+     */
     static Observation run(TransactionPlan plan, SqlClient client) {
         PlanRunner runner = new PlanRunner(plan);
         return runner.observe(
@@ -131,7 +134,7 @@ final class PlanRunner {
             addAll(session.executeAll(statements).stream().map(Cursor::head).toList());
         } catch (SqlFailure e) {
             survive(e);
-            end = End.UNKNOWN; // The error does not tell whether the statement's earlier changes remain, as with FAIL.
+            end = End.UNKNOWN; // The error does not tell whether earlier changes remain, as they do with OR FAIL.
         }
     }
 

@@ -208,8 +208,10 @@ final class RandomSql {
     }
 
     /**
-     * For VALUES with one row, SQLite checks a foreign key before the insert unless the table has triggers, as it has
-     * on the leader. That affects last_insert_rowid() and tables with orphans, so such a row is written as a query.
+     * Generates the rows of an INSERT. A single row with a foreign key is written as a SELECT, because VALUES would
+     * behave differently on the two databases. For VALUES with one row, SQLite checks the foreign key before the
+     * insert, unless the table has triggers. On the leader it always has triggers, which capture the changes. The
+     * difference shows in last_insert_rowid(), and in tables with rows that have no parent.
      */
     private String rows(int max) {
         List<String> rows = new ArrayList<>();

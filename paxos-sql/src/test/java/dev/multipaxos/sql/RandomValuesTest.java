@@ -129,7 +129,9 @@ class RandomValuesTest {
             String table = schema < TABLES.size() ? TABLES.get(schema) : KEYLESS_TABLES.get(schema - TABLES.size());
             members.migrate("1", table);
             if (table.endsWith("STRICT")) {
-                // With a BEFORE trigger, SQLite checks types before other constraints. The leader always has one.
+                // With a BEFORE trigger, SQLite checks types before other constraints. The leader always has such
+                // triggers to capture changes, so the standalone database needs them too in order to report the same
+                // error.
                 members.runAll("CREATE TRIGGER types_first BEFORE INSERT ON t BEGIN SELECT 1; END");
                 members.runAll("CREATE TRIGGER types_first_too BEFORE UPDATE ON t BEGIN SELECT 1; END");
             }

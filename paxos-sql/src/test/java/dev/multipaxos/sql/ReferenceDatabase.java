@@ -29,9 +29,9 @@ final class ReferenceDatabase implements AutoCloseable {
     List<String> run(TransactionPlan plan) throws SQLException {
         rows(connection, "PRAGMA foreign_keys = " + plan.foreignKeys());
         rows(connection, "PRAGMA recursive_triggers = " + plan.recursiveTriggers());
-        // SQLite can keep the column types of a view after its table has been replaced.
+        // Reload the schema, because SQLite can keep a view's old column types after its table has been replaced.
         rows(connection, "PRAGMA writable_schema = RESET");
-        // On a new connection, last_insert_rowid() and changes() are 0.
+        // Reset last_insert_rowid() and changes() to 0, as on a new connection.
         rows(connection, "REPLACE INTO temp.counters(rowid) VALUES(0)");
         rows(connection, "DELETE FROM temp.counters WHERE rowid = 1");
         rows(connection, "BEGIN");

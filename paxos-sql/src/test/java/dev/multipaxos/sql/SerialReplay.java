@@ -15,9 +15,10 @@ import java.util.Objects;
 /**
  * Checks that concurrent transactions were strictly serializable, by replaying them one at a time on plain SQLite.
  *
- * <p>The journal gives the order of the transactions that have changed the database, and settles unknown outcomes. A
- * transaction that has only read, has failed or was rolled back is placed at the earliest point at which real time
- * allows it and SQLite gives the same outcomes.
+ * <p>Every transaction that changes the database also appends its id to the table {@code journal}. That table gives the
+ * order of these transactions, and shows whether a transaction with an unknown outcome has committed. A transaction
+ * that has only read, has failed or was rolled back is placed at the earliest point at which real time allows it and
+ * SQLite gives the same outcomes.
  */
 final class SerialReplay {
     private final ReferenceDatabase reference;

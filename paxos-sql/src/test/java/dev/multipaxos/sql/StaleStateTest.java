@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Errors count as results: a caller must not get one, or commit after one, that rests on an outdated state. */
+/**
+ * Tests errors that depend on an outdated state of the database. Like any other result, such an error must not reach a
+ * caller, and a transaction that has seen one must not commit.
+ */
 class StaleStateTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember deposed;

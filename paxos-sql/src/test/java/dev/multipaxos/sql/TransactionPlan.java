@@ -14,7 +14,7 @@ record TransactionPlan(
         long id, Api api, boolean foreignKeys, boolean recursiveTriggers, boolean commits, List<String> statements) {
     private static final String JOURNAL = "CREATE TABLE journal(position INTEGER PRIMARY KEY, id INTEGER)";
 
-    private static final int JOBS = 6; // the number of views for auto-commit mode
+    private static final int JOBS = 6; // the number of views; see Api.AUTO_COMMIT
 
     /** How the caller runs the statements. */
     enum Api {

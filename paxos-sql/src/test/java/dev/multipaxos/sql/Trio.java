@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 
 /** Three members in one process, with logs in memory. Any thread may call {@link #member}. */
 final class Trio implements AutoCloseable {
-    /** With the default election timeout, a busy machine causes elections. */
+    /** A longer election timeout, because with the default one a busy machine causes unwanted elections. */
     static final Timing STABLE = Timing.defaults().withElectionTimeout(Duration.ofSeconds(2));
 
     private static final List<String> LOCAL = List.of("local:1", "local:2", "local:3");

@@ -27,9 +27,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Generates commands of format 1, then the upgrade, and then the batches of competing leaders. Some batches have
- * chunks. Snapshots of format 2 are not canonical, so this class compares the members' rows and rowids after every
- * slot.
+ * Generates commands of format 1 (the older protocol), then the upgrade to format 2, and then the batches of competing
+ * leaders. Some batches are split into chunks. In format 2, equal databases may have different snapshots, so this class
+ * instead compares the members' rows and rowids after every slot.
  */
 final class UpgradeWorkload extends CertifiedWorkload {
     private static final int COMMANDS_BEFORE_UPGRADE = 30;
@@ -156,7 +156,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
         } else if (answer.hasConflict() && winner != null) {
             outcomes.add(Outcome.COMPETING_BATCH_REJECTED);
         } else if (answer.hasConflict()) {
-            // Every member reports the batch, and does so again in a replay.
+            // Check only the first report of this batch. Every member reports it, and does so again in a replay.
             if (tooEarly.add(batch.getId()) && upgraded) {
                 assertThat(batch.getBase()).isGreaterThan(appliedByBase.size());
             }

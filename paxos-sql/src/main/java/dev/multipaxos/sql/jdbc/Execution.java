@@ -126,7 +126,8 @@ final class Execution {
         try {
             return session.executeAll(requests);
         } catch (PaxosException e) {
-            // Report an unknown outcome: the exception covers only the last request; earlier ones may have committed.
+            // Report an unknown outcome. The session may have sent the statements in several requests, and the
+            // exception describes only the last request. The earlier requests may have committed.
             if (mayCommit && !e.mayHaveBeenApplied()) {
                 throw new PaxosException.OutcomeUnknown("some of the " + requests.size()
                         + " statements may have committed before this failure: " + e.getMessage());

@@ -42,7 +42,10 @@ final class GuardedSession {
         this.session = settings.openSession(sessions);
     }
 
-    /** Runs a call that may contact the cluster. {@link #cancel} with the same owner cancels it. */
+    /**
+     * Runs a call that may contact the cluster. The owner is the object that makes the call, such as a statement.
+     * Passing the same owner to {@link #cancel} cancels the call.
+     */
     <T extends @Nullable Object> T call(Object owner, Function<Session, T> call) throws SQLException {
         return call(owner, networkTimeoutMillis, call);
     }
@@ -113,7 +116,10 @@ final class GuardedSession {
         });
     }
 
-    /** Checks that the cluster responds. It uses a separate session, so a late response cannot affect this one. */
+    /**
+     * Checks that the cluster responds. The check uses a separate session, so that a late response cannot affect the
+     * connection's own session.
+     */
     void ping(int timeoutSeconds) throws TimeoutException {
         TimedCalls.run(TimeUnit.SECONDS.toMillis(timeoutSeconds), () -> {
             try (Session other = settings.openSession(sessions)) {

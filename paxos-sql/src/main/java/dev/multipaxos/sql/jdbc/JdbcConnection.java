@@ -29,7 +29,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A JDBC connection. It is a session and owns no socket, so it outlives a failover. Thread-safe. */
+/**
+ * A JDBC connection. It wraps a session (the settings and the current transaction) and owns no socket, so it survives a
+ * failover. Thread-safe.
+ */
 public final class JdbcConnection extends JdbcWrapper implements Connection {
     public static final int MAJOR_VERSION = 0;
     public static final int MINOR_VERSION = 1;
@@ -96,7 +99,7 @@ public final class JdbcConnection extends JdbcWrapper implements Connection {
                 || level == TRANSACTION_SERIALIZABLE;
     }
 
-    /** Adds a warning to the chain, unless the chain has it already. */
+    /** Adds a warning to the connection, unless the connection already has a warning with this message. */
     private void warn(String state, String message) {
         synchronized (warnings) {
             SQLWarning warning = new SQLWarning(message, state);

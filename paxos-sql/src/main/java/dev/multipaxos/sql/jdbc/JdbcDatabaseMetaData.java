@@ -17,8 +17,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link DatabaseMetaData} by delegating to sqlite-jdbc on a {@link SchemaCopy}, except where this driver
- * differs. The product name is "SQLite", so that frameworks select their SQLite dialect.
+ * Implements {@link DatabaseMetaData} by delegating to sqlite-jdbc, except where this driver behaves differently.
+ * sqlite-jdbc works on a local, empty database with the same schema ({@link SchemaCopy}). The product name is "SQLite",
+ * so that frameworks select their SQLite dialect.
  */
 final class JdbcDatabaseMetaData implements InvocationHandler {
     private final JdbcConnection connection;

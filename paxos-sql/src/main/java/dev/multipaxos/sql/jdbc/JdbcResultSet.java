@@ -76,7 +76,10 @@ final class JdbcResultSet extends ResultSetGetters {
         return cell;
     }
 
-    /** {@return the row whose values determine the column types: the current row, or before that the first} */
+    /**
+     * {@return the row whose values determine the column types: the current row, or the first row if {@code next()} has
+     * not been called yet}
+     */
     private @Nullable Row sampleRow() {
         return position == 0 && cursor.head().getRowsCount() > 0 ? cursor.head().getRows(0) : row;
     }
@@ -112,7 +115,7 @@ final class JdbcResultSet extends ResultSetGetters {
                 columnsByLabel.putIfAbsent(labels.get(i), i + 1);
             }
             if (sql.isEmpty()
-                    && labels.size() == 1) { // Applications for sqlite-jdbc read a generated key by this label.
+                    && labels.size() == 1) { // Applications written for sqlite-jdbc read a key by this label.
                 columnsByLabel.putIfAbsent(Outcome.ROWID_LABEL, 1);
             }
         }

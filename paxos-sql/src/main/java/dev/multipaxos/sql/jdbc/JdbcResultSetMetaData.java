@@ -16,12 +16,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the columns of a result. SQLite types values and not columns, so the types follow the current row. */
+/**
+ * Describes the columns of a result. In SQLite, a type belongs to a value and not to a column, so the reported types
+ * depend on the current row.
+ */
 final class JdbcResultSetMetaData extends JdbcWrapper implements ResultSetMetaData {
     private static final Pattern CAST = Pattern.compile("cast\\(.*?\\s+as\\s+(.*?)\\s*\\)");
     private static final Pattern SIZE = Pattern.compile("\\(\\s*([0-9]{1,9})\\s*(?:,\\s*([0-9]{1,9})\\s*)?\\)");
 
-    /** The properties of a column that only the schema has. */
+    /** The properties of a column that must be looked up in the schema, because a result does not include them. */
     private record Definition(int nullable, boolean isAutoIncrement) {
         static final Definition UNKNOWN = new Definition(columnNullableUnknown, false);
     }

@@ -266,7 +266,10 @@ public final class JdbcSettings {
         return new SQLNonTransientConnectionException(message, "08001");
     }
 
-    /** {@return a value that is equal for settings that can share a client} It may contain a password. */
+    /**
+     * {@return a key for sharing network clients} Connections with equal keys can use the same client. The key may
+     * contain a password.
+     */
     public Object clientKey() {
         return List.of(servers, CLIENT_SETTINGS.stream().map(values::get).toList());
     }

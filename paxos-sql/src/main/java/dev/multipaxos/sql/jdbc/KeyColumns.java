@@ -22,7 +22,10 @@ final class KeyColumns {
     private static final String COLUMNS = "SELECT c.name, c.pk, t.type = 'view' FROM pragma_table_list(?) AS t,"
             + " pragma_table_xinfo(t.name) AS c ORDER BY c.cid";
 
-    /** The quoted columns of a table, and the columns of its key as a list for RETURNING; empty for a view. */
+    /**
+     * The quoted column names of a table. {@code key} lists the columns of the table's key for a RETURNING clause, and
+     * is empty for a view.
+     */
     private record Table(List<String> columns, String key, long loadedNanos) {}
 
     private final GuardedSession session;

@@ -15,7 +15,7 @@ import java.util.List;
  * @param hasRows whether the caller receives a result set, and not an update count
  */
 record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean hasRows) {
-    /** The label of the generated key in sqlite-jdbc. */
+    /** The column label under which sqlite-jdbc returns a generated key. */
     static final String ROWID_LABEL = "last_insert_rowid()";
 
     long changedRows() {
@@ -31,8 +31,9 @@ record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean has
     }
 
     /**
-     * {@return the keys of all statements} If the caller has not asked for keys, the result has the last rowid of each
-     * INSERT, because applications for sqlite-jdbc rely on that. Reading a rowid requires the session's lock.
+     * {@return the generated keys of all statements} If the caller has not asked for keys, the result has the last
+     * rowid of each INSERT, because applications written for sqlite-jdbc rely on that. Reading a rowid requires the
+     * session's lock.
      */
     static Result generatedKeys(List<Outcome> outcomes) {
         Result.Builder keys = Result.newBuilder().addColumns(ROWID_LABEL);

@@ -18,7 +18,7 @@ final class SchemaCopy implements AutoCloseable {
     private static final String SCHEMA = "SELECT sql FROM sqlite_master WHERE type <> 'trigger' AND sql IS NOT NULL"
             + " AND name NOT GLOB 'sqlite_*' ORDER BY type = 'index', rowid";
 
-    /** Reads from the copy. The result must not refer to the connection. */
+    /** A function that reads from the copy. Its result must not refer to the copy's connection. */
     interface Reading<T extends @Nullable Object> {
         T from(Connection copy) throws SQLException;
     }

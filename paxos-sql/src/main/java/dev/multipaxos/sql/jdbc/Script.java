@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The statements in the SQL text of a JDBC call. Immutable.
  *
- * @param parameters the number of parameters; those of each statement follow those of the statement before it
+ * @param parameters the total number of parameters, which are numbered consecutively across the statements
  */
 record Script(List<Part> parts, int parameters) {
     private static final int CACHED_SCRIPTS = 2_048;
@@ -33,7 +33,7 @@ record Script(List<Part> parts, int parameters) {
      * One statement.
      *
      * @param table the table of an INSERT; otherwise empty
-     * @param returningOffset where a RETURNING clause can be inserted; -1 if the statement has one
+     * @param returningOffset where a RETURNING clause can be inserted; -1 if the statement already has such a clause
      */
     record Part(String sql, ParsedStatement.Kind kind, int parameters, String table, int returningOffset) {
         boolean hasReturning() {
@@ -98,7 +98,10 @@ record Script(List<Part> parts, int parameters) {
         return new Script(List.copyOf(parts), parameters);
     }
 
-    /** Numbers the parameters as SQLite does: {@code ?} and each new name follow the highest number so far. */
+    /**
+     * Counts the parameters by numbering them as SQLite does. A plain {@code ?}, and the first use of a named
+     * parameter, get the highest number so far plus one.
+     */
     private static int countParameters(SqlText statement) {
         Matcher parameter = PARAMETER.matcher(statement.text());
         Set<String> names = new HashSet<>();

@@ -122,7 +122,7 @@ public final class SqlErrors {
         return new SQLTransientConnectionException(message, "08006", failure);
     }
 
-    /** A denied read has no exception class of its own, so only the message identifies it. */
+    /** A read that the authorizer has denied has no exception class of its own, so only the message identifies it. */
     private static boolean isDenied(Exception cause) {
         return cause instanceof SqlFailure failure
                 ? failure.kind() == Failure.Kind.DENIED
@@ -166,8 +166,8 @@ public final class SqlErrors {
     }
 
     /**
-     * {@return the exception for an optional feature of JDBC} Frameworks probe such features and continue, so the state
-     * is not 0A000, on which HikariCP closes the connection.
+     * {@return the exception for an optional feature of JDBC} Frameworks test for such features and then keep using the
+     * connection. The SQLSTATE is therefore not the standard 0A000, which would make HikariCP close the connection.
      */
     public static SQLFeatureNotSupportedException unsupported(String feature) {
         return new SQLFeatureNotSupportedException("the driver does not support " + feature, "0AS02");

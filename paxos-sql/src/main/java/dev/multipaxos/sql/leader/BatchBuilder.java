@@ -27,8 +27,10 @@ import org.slf4j.LoggerFactory;
  * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
  * replicated as a unit. Guarded by the sequencer's mutex.
  *
- * <p>{@link Step} defines steps and the response {@code LOST}. {@link StepRunner} explains when a transaction shares a
- * batch and when it is suspended.
+ * <p>A <i>step</i> is one request of a transaction ({@link Step}). The response {@code LOST} tells the caller that the
+ * leader no longer has the transaction, so the caller may replay it. A batch is <i>shared</i> if earlier transactions
+ * in it are waiting to commit. To avoid delaying them, the lock holder may be <i>suspended</i>: it is rolled back, and
+ * replayed in the next batch ({@link StepRunner}).
  */
 final class BatchBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
@@ -56,7 +58,8 @@ final class BatchBuilder {
     /**
      * Creates a builder.
      *
-     * @param preempted whether the running transaction must give up the database
+     * @param preempted whether the running transaction must stop, for example because the apply thread needs the
+     *     database
      * @param isLastBatch checks with a linearizable read that a batch is still the latest chosen (committed) one
      * @param complete receives each closed batch that has a finished transaction, to propose it
      */
@@ -90,8 +93,8 @@ final class BatchBuilder {
     }
 
     /**
-     * Attaches a step to the transaction that it continues, or queues a new transaction for a first step. A step that
-     * is stale, is out of sequence or abandons its transaction gets its response immediately.
+     * Attaches a step to the transaction that it continues, or queues a new transaction for a first step. A step gets
+     * its response immediately if it is stale, is out of sequence, or abandons its transaction.
      */
     void accept(Step step) {
         Write write = step.write;
@@ -123,8 +126,9 @@ final class BatchBuilder {
     /**
      * Does one unit of work: grants the lock, runs the holder's next step, evicts an idle holder, or closes the batch.
      *
-     * @param own the step that the calling application thread waits for; null on the sequencer's thread, which does any
-     *     work. An application thread runs another caller's step only in a shared batch, where its time is limited
+     * @param own the step for which the calling application thread is waiting; null on the sequencer's thread, which
+     *     runs any step. An application thread runs another caller's step only in a shared batch, because there the
+     *     step's running time is limited
      * @return false if there is nothing to do now
      */
     boolean advance(Path file, @Nullable Step own) {
@@ -283,8 +287,9 @@ final class BatchBuilder {
     }
 
     /**
-     * Sends a statement's failure only after confirming that the batch builds on the latest chosen batch, and sends
-     * LOST otherwise. The caller may act on an error without ever committing, so a deposed leader must not report one.
+     * Sends a statement's failure if the open batch builds on the latest chosen batch, and sends LOST otherwise. The
+     * caller may act on an error without ever committing, so a deposed leader must not report an error that is based on
+     * outdated rows.
      */
     private void respondIfCurrent(Step step, Response failure) {
         CompletableFuture<?> unused = isLastBatch
@@ -293,8 +298,9 @@ final class BatchBuilder {
     }
 
     /**
-     * Adds a step's statements and results to the history that the leader replays after a suspension. Every rowid is
-     * marked as seen: the caller does not learn of that replay, so the replay must produce the same rowids.
+     * Adds a step's statements and results to the history that the leader replays after a suspension. The caller does
+     * not learn of that replay. The history therefore records every rowid as seen by the caller, which requires the
+     * replay to produce the same rowids.
      */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
         int executed = 0;

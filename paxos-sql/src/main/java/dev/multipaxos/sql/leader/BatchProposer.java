@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Proposes a batch, in several commands if necessary, and responds to its transactions once the outcome is known. */
+/**
+ * Proposes a batch of executed transactions, and responds to those transactions once the outcome is known. The proposal
+ * holds the batch's effects (its row and schema changes), which are split over several commands if necessary.
+ */
 final class BatchProposer {
     private static final Logger LOG = LoggerFactory.getLogger(BatchProposer.class);
     private static final int HEADER_BYTES = 96; // the fields of a command other than the effects
@@ -142,8 +145,8 @@ final class BatchProposer {
     }
 
     /**
-     * Returns a batch with one transaction to a client of command format 1 (the older protocol), which proposes the
-     * batch itself.
+     * Sends a batch with one transaction to the client instead of proposing it. This serves clients that use command
+     * format 1 (the older protocol), because such a client proposes the batch itself.
      *
      * @return whether the client has received a batch to propose
      */

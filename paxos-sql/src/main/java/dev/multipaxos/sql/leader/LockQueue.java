@@ -20,7 +20,7 @@ final class LockQueue {
     private static final int REMEMBERED = 1_024;
     private static final long UPGRADE_WAIT_MILLIS = 5_000;
 
-    /** Why a transaction was rolled back while its caller was idle. */
+    /** The response for a transaction that was rolled back between two of its steps (requests). */
     private record Ended(long transaction, Response response) {}
 
     private final Timeouts timeouts;
@@ -52,7 +52,7 @@ final class LockQueue {
         waiting.remove();
     }
 
-    /** Puts a suspended transaction at the head of the queue. */
+    /** Puts a transaction that had to give up the lock at the head of the queue, so that it is replayed next. */
     void suspend(Transaction transaction) {
         transaction.wasSuspended = true;
         waiting.addFirst(transaction);
@@ -79,7 +79,8 @@ final class LockQueue {
 
     /**
      * {@return the response to a step whose transaction neither holds the lock nor waits for it} This is the failure
-     * that ended the transaction if that is still recorded, and otherwise LOST.
+     * that ended the transaction if that is still recorded, and otherwise {@link Step#LOST}, which allows the caller to
+     * replay the transaction.
      */
     Response responseToUnknown(Write write) {
         Ended known = ended.get(write.getCaller());
@@ -96,7 +97,8 @@ final class LockQueue {
     /**
      * Ends the waits that are cancelled or have timed out.
      *
-     * @param canUpgrade false if the write lock does not exist yet, because a member runs an earlier version
+     * @param canUpgrade false if a member runs an earlier version, so that the cluster cannot switch to command format
+     *     2. Only that format has a write lock
      */
     void expire(boolean canUpgrade) {
         long nowNanos = System.nanoTime();

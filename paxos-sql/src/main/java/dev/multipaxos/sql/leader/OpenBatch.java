@@ -18,10 +18,13 @@ import java.util.concurrent.TimeUnit;
 
 /** The transactions that the leader has executed on top of the last applied batch. Guarded by the sequencer's mutex. */
 final class OpenBatch {
-    /** No transaction joins a batch after this time, counted from the first request to commit. */
+    /** How long further transactions may join a batch after its first transaction has asked to commit. */
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** A transaction that is still running this long after the batch's first request to commit is suspended. */
+    /**
+     * How long a later transaction may keep running after the batch's first transaction has asked to commit. The later
+     * transaction is then suspended: it is rolled back, and replayed in the next batch.
+     */
     private static final long SHARE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int JOIN_BYTES = 256 << 10;
@@ -50,7 +53,10 @@ final class OpenBatch {
         this.sequences = RecordedTransaction.sequences(workspace);
     }
 
-    /** {@return whether a transaction can run after those in this batch} */
+    /**
+     * {@return whether a transaction can run after those in this batch} A caller can have only one transaction in a
+     * batch, because that transaction's receipt (the response stored for retries) is not in the database yet.
+     */
     boolean accepts(Transaction next) {
         Step step = next.pending;
         return !finished.isEmpty()
@@ -62,7 +68,7 @@ final class OpenBatch {
                 && !next.wasSuspended
                 && !next.first.hasMigration()
                 && next.first.getSettings().getForeignKeysOff() == foreignKeysOff
-                && !callers.contains(next.caller()) // The caller's receipt is not in the database yet.
+                && !callers.contains(next.caller())
                 && log.size() < JOIN_BYTES
                 && System.nanoTime() - firstFinishNanos < JOIN_NANOS;
     }
@@ -73,7 +79,7 @@ final class OpenBatch {
     }
 
     /**
-     * Completes a transaction's effects.
+     * Finishes recording a transaction's effects (its row and schema changes).
      *
      * @throws SqlFailure if it cannot commit
      */
@@ -93,8 +99,9 @@ final class OpenBatch {
     }
 
     /**
-     * Records a finished transaction, whose response is held until the batch is chosen. If the step asks for a commit
-     * or its outcome, this also appends a receipt (the response stored for retries), except for a client of format 1.
+     * Records a finished transaction, whose response is held until the batch is chosen. If the step asks to commit, or
+     * asks for the outcome of an earlier commit, this also appends a receipt (the response stored for retries). A
+     * client that uses command format 1 (the older protocol) gets no receipt.
      */
     void add(Transaction transaction, Step step, Response response) {
         Write write = step.write;
@@ -115,8 +122,9 @@ final class OpenBatch {
     }
 
     /**
-     * Ends the batch with the leader's copy of sqlite_sequence, if needed. Applying the rows can change that table
-     * differently than executing the statements did, so members overwrite it with this copy.
+     * Ends the batch with the leader's copy of sqlite_sequence, if needed. That table holds the AUTOINCREMENT counters.
+     * Applying the rows can produce different counters than executing the statements did, so members overwrite the
+     * table with this copy.
      */
     void seal() {
         if (shipsSequences) {

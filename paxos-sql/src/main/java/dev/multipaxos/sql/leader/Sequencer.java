@@ -18,20 +18,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the cluster's transactions while this member leads, and keeps one batch in flight at a time. Safety does not
- * depend on leadership: a batch takes effect only if its base, the batch that it was executed on top of, is still the
- * last applied one.
+ * Executes the cluster's transactions while this member leads, and proposes their changes in batches, one batch at a
+ * time. Safety does not depend on leadership: a batch takes effect only if its base, the batch that it was executed on
+ * top of, is still the last applied one.
  *
  * <p>The work is done under one mutex, by the thread {@code paxos-sql-leader} or by a local caller that would otherwise
- * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. The apply thread
- * finds an open batch only if another member's batch was chosen (committed), and then discards the open one.
+ * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. If the sequencer
+ * is still building a batch at that moment, another member's batch must have been chosen (committed), and the
+ * unfinished batch is discarded.
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
     private static final long BUSY_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** How long a client of format 1 has to propose its batch before other transactions go ahead. */
+    /**
+     * A client that uses command format 1 (the older protocol) proposes its batch itself. Other transactions wait at
+     * most this long for that batch.
+     */
     private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
@@ -159,7 +163,7 @@ public final class Sequencer implements AutoCloseable {
         }
     }
 
-    /** {@return true once per tick} */
+    /** {@return whether periodic work is due} The result is true at most once per {@link #BUSY_TICK_NANOS}. */
     private boolean ticks() {
         long nowNanos = System.nanoTime();
         boolean due = nowNanos - tickNanos > BUSY_TICK_NANOS;
@@ -168,8 +172,9 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * {@return whether the running transaction must give up the database} SQLite calls this while a statement runs, so
-     * it also ends the waits of other callers that time out meanwhile.
+     * {@return whether the running transaction must give up the database} SQLite calls this method repeatedly while a
+     * statement runs. The method also times out the callers that wait for the write lock, so that a long statement does
+     * not delay their timeouts.
      */
     private boolean mustYield() {
         if (ticks()) {
@@ -266,7 +271,10 @@ public final class Sequencer implements AutoCloseable {
         }
     }
 
-    /** Closes the executing connection, because the schema or the file changes. Requires {@link #beginApply}. */
+    /**
+     * Closes the connection that executes transactions, because the schema or the file is changing. Requires
+     * {@link #beginApply}.
+     */
     public void disconnect() {
         mutex.lock();
         try {

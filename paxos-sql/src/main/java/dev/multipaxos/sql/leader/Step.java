@@ -29,14 +29,15 @@ public final class Step {
     /**
      * Creates a step.
      *
-     * @param proposedByCaller whether the caller is a client of format 1, which proposes the transaction's batch itself
+     * @param proposedByCaller whether the caller is a client that uses command format 1 (the older protocol). Such a
+     *     client proposes the transaction's batch itself
      */
     public Step(Write write, boolean proposedByCaller) {
         this.write = write;
         this.proposedByCaller = proposedByCaller;
     }
 
-    /** {@return the response} It always arrives, and stages that are chained to it must not block. */
+    /** {@return the response} The future always completes. Callbacks that are attached to it must not block. */
     public CompletableFuture<Response> response() {
         return response;
     }

@@ -20,12 +20,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the steps of the transaction that holds the write lock, within its time and size limits.
+ * Runs the steps (requests) of the transaction that holds the write lock, within its time and size limits.
  *
- * <p>A transaction <i>shares</i> its batch if others in it have already asked to commit. It must not keep them waiting,
- * so it can be suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended before
- * its caller would see an error that is based on writes that are not chosen (committed) yet, or a result that a replay
- * might not reproduce.
+ * <p>Transactions are replicated in batches. A transaction <i>shares</i> its batch if earlier transactions in the batch
+ * have already asked to commit. Such a transaction must not keep the earlier ones waiting, so it can be suspended: it
+ * is rolled back, and replayed at the start of the next batch. It is also suspended in two other cases: before its
+ * caller would see an error that depends on writes that are not chosen (committed) yet, and before its caller would see
+ * a result that a replay might not reproduce.
  */
 final class StepRunner {
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -10,14 +10,15 @@ import org.jspecify.annotations.Nullable;
 final class Transaction {
     final Write first;
 
-    /** The completed steps, kept while the transaction may have to be run again in the next batch. */
+    /** The completed steps (requests), kept while the transaction may have to be run again in the next batch. */
     final History history = new History();
 
     int completedSteps;
     long lastActiveNanos;
 
     /**
-     * Whether the transaction lost the lock in a suspension. It then heads the queue, and its wait does not time out.
+     * Whether the transaction was suspended: rolled back, to be replayed in the next batch. It is then first in the
+     * queue for the lock, and its wait does not time out.
      */
     boolean wasSuspended;
 

@@ -3,7 +3,7 @@ package dev.multipaxos.sql.machine;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Lets callers wait until this member has applied a batch. Thread-safe. */
+/** Lets callers wait until this member has applied a given batch of transactions. Thread-safe. */
 final class AppliedBatches {
     private volatile long last = -1;
     private boolean closed;

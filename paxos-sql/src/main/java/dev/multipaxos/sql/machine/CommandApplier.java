@@ -10,7 +10,10 @@ import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
 import java.sql.SQLException;
 
-/** Applies the commands of both formats inside the transaction of their slot. Owned by the apply thread. */
+/**
+ * Applies commands inside the SQLite transaction of their slot. It handles both command format 1 (the older protocol)
+ * and format 2. Owned by the apply thread.
+ */
 record CommandApplier(SlotStore store, CrashPoints crashPoints) {
 
     /**

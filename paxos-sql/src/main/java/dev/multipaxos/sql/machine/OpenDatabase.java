@@ -14,8 +14,8 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writing connection to one database file, in one command format. Exactly one of {@code certified} (format 1) and
- * {@code applier} (format 2) is set.
+ * The connection that writes one database file. The database uses either command format 1 (the older protocol) or,
+ * after an upgrade, format 2. Exactly one of {@code certified} (format 1) and {@code applier} (format 2) is set.
  */
 record OpenDatabase(
         Path file,
@@ -37,7 +37,7 @@ record OpenDatabase(
             StatementCache statements = new StatementCache(connection);
             String engine = statements.database().libversion();
             long format = FormatUpgrade.formatOf(connection);
-            // Before the upgrade, user_version does not belong to the application, and is 0.
+            // In format 1, the application cannot set user_version, so any value but 0 indicates a later format.
             long stated = format == 1 ? statements.value("PRAGMA user_version").getInteger() : format;
             if (stated > (format == 1 ? 0 : FormatUpgrade.FORMAT)) {
                 throw new IOException(file + " has format " + stated + ", which this version of paxos-sql cannot read:"

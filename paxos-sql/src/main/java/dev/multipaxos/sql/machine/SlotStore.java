@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
  * more complete slots, with the last slot's number and the library's entries (the key-value state that the node keeps
  * for itself). A crash therefore rolls back only complete slots, which are then executed again.
  *
- * <p>SQLite has one writer, so this class takes the database from the leader's {@link Sequencer} for each transaction.
- * A slot that changes no rows is not worth interrupting the sequencer for. It is stored with a later slot, and until
- * then it is not durable and stays in the journal (the node's write-ahead log). Owned by the apply thread.
+ * <p>SQLite has one writer, so for each SQLite transaction this class takes the database from the {@link Sequencer},
+ * which executes the application's transactions on the leader. If a slot changes no rows, the sequencer is not
+ * interrupted. Such a slot may instead be stored with a later slot. Until then it is not durable and stays in the
+ * journal (the node's write-ahead log). Owned by the apply thread.
  */
 final class SlotStore implements AutoCloseable {
     private final DatabaseFiles files;
@@ -45,7 +46,7 @@ final class SlotStore implements AutoCloseable {
     private OpenDatabase database;
     private long slot; // the last executed slot
     private boolean writing; // whether a SQLite transaction is open
-    private boolean upgrading; // whether that transaction has the upgrade to format 2
+    private boolean upgrading; // whether it has the upgrade to command format 2
 
     /**
      * Opens or creates the database. {@link #recover} must follow.
@@ -208,7 +209,9 @@ final class SlotStore implements AutoCloseable {
         release();
     }
 
-    /** Truncates a long write-ahead log between two slots, unless a transaction holds the write lock. */
+    /**
+     * Truncates SQLite's write-ahead log between two slots if it is long, unless a transaction holds the write lock.
+     */
     void truncateLog() {
         if (checkpoints.isLogLong() && !writing && sequencer.tryBeginApply()) {
             checkpoints.truncate(database.statements().connection());

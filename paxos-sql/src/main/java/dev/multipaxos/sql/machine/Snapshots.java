@@ -25,7 +25,8 @@ import org.sqlite.core.DB;
 
 /**
  * Writes snapshots, and creates database files from them. A database of command format 2 is copied page by page, which
- * keeps its rowids. A database of format 1 is written as a {@link Dump}, which members of earlier versions can read.
+ * keeps its rowids. A database of format 1 (the older protocol) is written as a {@link Dump}, which members of earlier
+ * versions can read.
  */
 final class Snapshots {
     private static final int FILE_FORMAT = 2;
@@ -33,7 +34,7 @@ final class Snapshots {
 
     private Snapshots() {}
 
-    /** Writes the state that a reader sees. The copy takes as much space in the directory as the database. */
+    /** Writes the state that a reader sees. A page-by-page copy needs a temporary file as large as the database. */
     static void write(Readers.Reader reader, DatabaseFiles files, OutputStream out) throws IOException, SQLException {
         if (FormatUpgrade.formatOf(reader.connection()) == 1) {
             Dump.write(reader, out);
@@ -76,14 +77,15 @@ final class Snapshots {
         try (Connection connection = Connections.loader(file)) {
             Connections.run(connection, "BEGIN");
             if (isFile) {
-                // Delete the entries that came with the sender's file; the given entries replace them.
+                // Delete the node's own key-value entries that came with the sender's file. The given entries replace
+                // them.
                 Connections.run(connection, "DELETE FROM paxos_entry");
             } else {
                 LibraryTables.create(connection);
             }
             LibraryTables.store(new StatementCache(connection), slot, entries);
             if (head != null && !isFile) {
-                SqlFunctions.addNewId(connection); // A table may use it as a default.
+                SqlFunctions.addNewId(connection); // A column default may call it.
                 Dump.read(head, in, connection);
             }
             Connections.run(connection, "COMMIT");

@@ -96,7 +96,10 @@ public final class SqlStateMachine
         return store().slot() == 0 ? LOST : store().slot();
     }
 
-    /** Brings the requests of the checkpoint thread to the apply thread. A request that fails is made again. */
+    /**
+     * Passes the requests of the thread that runs SQLite's checkpoints to the apply thread. If a request fails, the
+     * checkpoint thread repeats it.
+     */
     private final class Wakeups implements Checkpoints.Listener {
         @Override
         public void logIsLong() {
@@ -110,8 +113,9 @@ public final class SqlStateMachine
         }
 
         /**
-         * Proposes a no-op command to stop this node: only a failure while it applies a slot can stop it. The command
-         * changes no member's database.
+         * Stops this node by proposing a no-op command. A state machine can stop its node only by throwing while a slot
+         * is applied, and after a failed fsync {@code apply} throws for any command. The command changes no member's
+         * database.
          */
         @Override
         public void syncFailed() {
@@ -239,7 +243,8 @@ public final class SqlStateMachine
     }
 
     /**
-     * Runs a transaction speculatively in command format 1.
+     * Runs a transaction to capture its changes, and then rolls it back. Only command format 1 (the older protocol)
+     * uses such speculative runs.
      *
      * @return the outcome; null if the database has been upgraded, or is new and about to be upgraded
      */

@@ -29,9 +29,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the calls of other processes. It reassembles large requests, executes each call once however often it
- * arrives, and responds within {@link #POLL_NANOS}, so that callers do not mistake a long wait for a failed member.
- * Thread-safe.
+ * Receives the calls of other processes. It reassembles large requests, and executes each call once, however often the
+ * call arrives. If a call takes longer than {@link #POLL_NANOS}, the caller gets an empty response and polls again, so
+ * that it does not mistake a long wait for a failed member. Thread-safe.
  */
 final class CallServer implements AutoCloseable {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
@@ -44,7 +44,7 @@ final class CallServer implements AutoCloseable {
 
     /** Executes complete requests. No method may block. */
     interface Handler {
-        /** {@return the step, which has been submitted} */
+        /** Submits a request of a transaction for execution, and returns the step that receives the response. */
         Step write(Write write);
 
         CompletableFuture<Response> read(ReadServer reads, Read read, BooleanSupplier cancelled);

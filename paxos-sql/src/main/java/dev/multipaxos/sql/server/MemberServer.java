@@ -39,8 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the sessions of this process and the calls of other processes on one member. Writes go to the sequencer, here
- * or on the leader. Reads run on reader connections: local ones on the caller's thread, and remote ones on a pool.
+ * Serves the sessions of this process and the calls of other processes on one member. Writes go to the leader's
+ * sequencer, which executes transactions one at a time. Reads run on read-only SQLite connections. A read from this
+ * process runs on the caller's thread, and a read from another process runs on a thread pool.
  */
 public final class MemberServer implements Endpoint, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberServer.class);
@@ -109,9 +110,10 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     }
 
     /**
-     * Serves a client of command format 1 after the upgrade to format 2. Such a client has no request ids for
-     * deduplication, but it proposes the command in the response exactly once. The response therefore carries the
-     * transaction's batch, for the client to propose. Apply thread only.
+     * Serves a client that still uses command format 1 (the older protocol) after the cluster has upgraded to format 2.
+     * Such a client's requests have no ids, so they cannot be deduplicated. However, if a response contains a command,
+     * the client proposes that command exactly once. The response therefore carries the transaction's batch, for the
+     * client to propose. Apply thread only.
      */
     public void serve(Rehearse request, RequestService.Responder<Answer> responder) {
         if (request.getReadOnly()) {

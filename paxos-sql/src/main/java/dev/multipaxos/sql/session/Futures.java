@@ -10,8 +10,9 @@ public final class Futures {
     private Futures() {}
 
     /**
-     * Waits for a future like {@link #await(CompletableFuture)}. An interrupt during the wait runs an action, and the
-     * wait continues, because only the response tells whether the request took effect. The interrupt flag is preserved.
+     * Waits for a future like {@link #await(CompletableFuture)}. If the thread is interrupted, {@code onInterrupt} runs
+     * and the wait continues, because only the response tells whether the request took effect. The interrupt flag is
+     * preserved.
      */
     public static <T> T await(CompletableFuture<T> answer, Runnable onInterrupt) {
         boolean interrupted = Thread.interrupted();
@@ -30,7 +31,10 @@ public final class Futures {
         }
     }
 
-    /** Waits for a future, which completes by its call's deadline, and throws its failure unwrapped. */
+    /**
+     * Waits for a future, and throws its failure unwrapped. The wait needs no timeout, because the future completes by
+     * its call's deadline.
+     */
     public static <T extends @Nullable Object> T await(CompletableFuture<T> answer) {
         try {
             return answer.join();

@@ -14,9 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statements of a transaction so far, each with the digest of the outcome that its caller has seen. If a replay on
- * another state gives the same outcomes, the transaction can continue there. The rowid of an INSERT is part of the
- * outcome only once it has been read; see {@link LastRowid}.
+ * The statements of a transaction so far, each with the digest of the outcome that its caller has seen. The statements
+ * can be replayed on a later state of the database, for example on a new leader. If the replay gives the same outcomes,
+ * the transaction can continue there. The rowid of an INSERT is part of the outcome only once the application has read
+ * the rowid; see {@link LastRowid}.
  */
 public final class History {
     private static final int BYTES_MAX = 4 << 20;
@@ -52,7 +53,7 @@ public final class History {
         if (!complete || (outcome instanceof Failure failure && isInterruption(failure))) {
             return;
         }
-        // Keep a small outcome as it is, and digest it only for a replay, which is rare.
+        // Keep a small outcome as it is. Its digest is then computed only if there is a replay, which is rare.
         boolean small = outcome.getSerializedSize() < 256;
         seen.add(
                 small

@@ -1,8 +1,9 @@
 package dev.multipaxos.sql.session;
 
 /**
- * The value of {@code last_insert_rowid()} after an INSERT. A replay of the transaction may change the value until it
- * has been read. One thread at a time may use a session and its rowids.
+ * The value of {@code last_insert_rowid()} after an INSERT. If the leader loses the transaction, the transaction is
+ * replayed, and the INSERT may get another rowid. The value may change in this way until the application has read it.
+ * One thread at a time may use a session and its rowids.
  */
 public final class LastRowid {
     private long value;

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
- * failover, this class replays it from its {@link History}. The transaction's number stays the same, so it commits at
- * most once.
+ * The client side of a transaction that runs on the leader. Each request of the transaction is a <i>step</i>. If the
+ * leader loses the transaction, for example in a failover, this class replays it from its {@link History}. The
+ * transaction's number stays the same, so it commits at most once.
  */
 final class LeaderTransaction {
     private final Endpoint.Channel channel;
@@ -39,7 +39,9 @@ final class LeaderTransaction {
         this.retryTimeout = retryTimeout;
     }
 
-    /** {@return a new transaction that begins with a replay of this one, whose commit has failed} */
+    /**
+     * {@return a new transaction that begins by replaying this one} Called after this transaction's commit has failed.
+     */
     LeaderTransaction reopened(Sessions.Caller caller) {
         return new LeaderTransaction(caller, first.toBuilder(), history, retryTimeout);
     }

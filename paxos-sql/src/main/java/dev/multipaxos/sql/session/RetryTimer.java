@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Paces the retries of one request. The timeout starts at the first failure, because a request may take long. */
+/**
+ * Paces the retries of one request. The timeout starts at the first failure, and not when the request is sent, because
+ * the request itself may run for a long time.
+ */
 final class RetryTimer {
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);

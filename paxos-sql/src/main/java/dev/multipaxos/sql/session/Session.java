@@ -25,8 +25,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one logical connection: its settings and its current transaction. A session routes each statement to a
- * snapshot or to the leader, and interprets BEGIN, COMMIT, ROLLBACK and the pragmas that change its settings.
+ * The state of one logical connection: its settings and its current transaction. A session runs each statement either
+ * on the leader or on a snapshot, which is an unchanging view of one member's database. The session itself interprets
+ * BEGIN, COMMIT, ROLLBACK and the pragmas that change its settings.
  *
  * <p>One thread at a time may use a session and its cursors, except for {@link #cancel}. Methods block, and throw
  * {@link SqlFailure} if a statement fails and {@link PaxosException} if the cluster does not respond.
@@ -87,8 +88,8 @@ public final class Session implements AutoCloseable {
         autoCommit = on;
         if (commits) {
             try {
-                // Roll a failed transaction back without throwing: its failure has been reported already, and pools
-                // switch auto-commit on when they reset a connection.
+                // Roll a failed transaction back without throwing: its failure has been reported already, and
+                // connection pools switch auto-commit on when they reset a connection.
                 if (transaction != null && transaction.failure == null) {
                     commit();
                 }
@@ -224,7 +225,10 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /** {@return the end of the run of writes that starts at an index and fits into a request of moderate size} */
+    /**
+     * {@return the index after the consecutive writes that start at {@code from}} The sequence also ends once it fills
+     * a request of moderate size.
+     */
     private int endOfWrites(List<Statement> statements, int from) {
         int to = from;
         for (long bytes = 0; to < statements.size() && bytes < 400_000; to++) {
@@ -495,7 +499,8 @@ public final class Session implements AutoCloseable {
     }
 
     /**
-     * Rolls the transaction back, and waits until the state that it has read is known to be committed.
+     * Rolls the transaction back, and waits until the state that it has read is known to be committed. On the leader, a
+     * transaction may have read the changes of earlier transactions that are not replicated yet.
      *
      * @throws SqlFailure of the kind {@code CONFLICT} if the results that the transaction has seen are not valid
      */

@@ -14,7 +14,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The client side of a session's reads, which run on snapshots and take no lock. */
+/** The client side of a session's reads, which run on snapshots (unchanging views of the database) and take no lock. */
 final class SnapshotReads {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReads.class);
 
@@ -41,8 +41,8 @@ final class SnapshotReads {
     }
 
     /**
-     * Runs a query on the transaction's snapshot. If that is lost, a new one takes its place, provided that the earlier
-     * queries have the same results on it.
+     * Runs a query on the transaction's snapshot. If that snapshot is lost, for example in a failover, the earlier
+     * queries are replayed on a new snapshot. The transaction continues only if their results are the same.
      */
     Cursor query(Read.Builder read, History history) {
         RetryTimer timer = new RetryTimer(retryTimeout);

@@ -39,7 +39,7 @@ public final class Cells {
         return Cell.newBuilder().setBlob(ByteString.copyFrom(value)).build();
     }
 
-    /** Wraps the bytes of a blob or text, which the driver returns as null if there are none. */
+    /** Wraps the bytes of a blob or text. Null means no bytes, because sqlite-jdbc returns null for an empty value. */
     public static Cell ofBytes(byte @Nullable [] bytes, boolean isText) {
         ByteString value = bytes == null ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(bytes);
         Cell.Builder cell = Cell.newBuilder();

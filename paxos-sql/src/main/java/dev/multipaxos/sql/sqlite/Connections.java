@@ -76,7 +76,8 @@ public final class Connections {
 
     private static Connection open(Path file, SQLiteConfig config) throws SQLException {
         Connection connection = config.createConnection("jdbc:sqlite:" + file.toAbsolutePath());
-        // Transactions are controlled in SQL. In auto-commit mode, the driver would probe for one after each statement.
+        // The library begins and ends transactions with SQL statements. In auto-commit mode, sqlite-jdbc would check
+        // for an open transaction after each statement.
         ((SQLiteConnection) connection).getConnectionConfig().setAutoCommit(false);
         return connection;
     }
@@ -135,7 +136,7 @@ public final class Connections {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_IOERR.code;
     }
 
-    /** {@return whether the content of the database file is the cause} */
+    /** {@return whether the error is caused by a corrupt database file} */
     public static boolean isCorruption(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_CORRUPT.code
                 || primaryCode(failure) == SQLiteErrorCode.SQLITE_NOTADB.code;

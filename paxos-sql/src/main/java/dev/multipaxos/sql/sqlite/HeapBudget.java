@@ -9,15 +9,15 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteLimits;
 
 /**
- * Bounds the heap that one transaction or query can use. The bound depends on this member's heap, so it never applies
- * to a command in the log. One thread uses an instance.
+ * Bounds the heap that one transaction or query can use. The bound depends on this member's heap. It therefore never
+ * applies to a command in the log, which must have the same result on every member. One thread uses an instance.
  */
 public final class HeapBudget {
     private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     private static final int SQLITE_VALUE_BYTES = 1_000_000_000; // SQLite's default limit
     private static final int CELL_BYTES = 80; // for the objects around a value
     private static final int ROW_BYTES = 100;
-    private static final int STEP_BYTES = 400; // for the key, digest and step of a changed row
+    private static final int STEP_BYTES = 400; // for the objects that record a changed row
     private static final int SEPARATOR_BYTES = 160; // for the tokens on both sides of a separator
 
     private final long maxBytes;
@@ -43,7 +43,7 @@ public final class HeapBudget {
         ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SQLITE_VALUE_BYTES);
     }
 
-    /** Refuses a statement whose tokens would not fit. */
+    /** Refuses a statement that has so many tokens that parsing it would exceed the budget. */
     public void checkStatement(String sql) {
         long separators = sql.chars()
                 .filter(c -> c < 128 && !Character.isLetterOrDigit(c))

@@ -19,8 +19,8 @@ import org.sqlite.core.CoreStatement;
 import org.sqlite.core.DB;
 
 /**
- * A prepared statement that exchanges {@link Cell}s with SQLite. It uses the driver's low-level interface, which reads
- * text as the bytes that are stored, and costs less per call than JDBC.
+ * A prepared statement that exchanges {@link Cell}s with SQLite. It uses the low-level interface of sqlite-jdbc (the
+ * driver), which reads text as the bytes that are stored, and costs less per call than JDBC.
  */
 public final class Prepared implements AutoCloseable {
     private static final Object[] NO_ARGUMENTS = {};
@@ -91,7 +91,8 @@ public final class Prepared implements AutoCloseable {
     }
 
     /**
-     * Runs the statement up to its first row. {@code raw_text} is bound as a blob, for the statement to cast.
+     * Runs the statement up to its first row. An argument of the kind {@code raw_text} (text that is not valid UTF-8)
+     * is bound as a blob, so the statement must cast it to text.
      *
      * @return whether there is a row; the caller must then read all rows or call {@link #reset}
      */
@@ -157,7 +158,7 @@ public final class Prepared implements AutoCloseable {
     /**
      * {@return the current row}
      *
-     * @param heap is charged for each value before the next one is read; null for no limit
+     * @param heap the budget against which each value is counted before the next value is read; null for no limit
      * @throws SqlFailure if the row does not fit
      */
     public Row row(@Nullable HeapBudget heap) throws SQLException {

@@ -41,7 +41,10 @@ public final class SqlFailure extends RuntimeException {
                         + " timeout or SqlDatabase.Builder.statementTimeout (" + SqlText.shown(sql) + ")");
     }
 
-    /** {@return the failure of a request that needs command format 2, before the cluster has switched to it} */
+    /**
+     * {@return the failure of a request that needs command format 2 (the current protocol), before the cluster has
+     * switched to that format}
+     */
     public static SqlFailure notUpgraded() {
         return refused(
                 "this request needs every member to run the current version of paxos-sql, and some member runs an"

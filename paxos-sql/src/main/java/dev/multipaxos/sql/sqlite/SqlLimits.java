@@ -9,7 +9,7 @@ public final class SqlLimits {
     /** The largest request to another process: the largest value, and room for the statement. */
     public static final int REQUEST_BYTES = 80 << 20;
 
-    /** The most bytes of rows that one step of an interactive transaction returns. */
+    /** The most bytes of rows that one request of an interactive transaction returns. */
     public static final int RESULT_BYTES = 80 << 20;
 
     /**

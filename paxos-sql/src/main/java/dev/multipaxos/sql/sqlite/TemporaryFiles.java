@@ -15,11 +15,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps SQLite's temporary files (statement journals and sorted runs) in the directory of a database. The system's
- * temporary directory is often missing, read-only or small, and then on all members alike. Keeping these files in
- * memory instead would need as much memory as the largest index.
+ * temporary directory is often missing, read-only or small. Such a problem tends to affect all members, so they would
+ * all fail together. Keeping these files in memory instead would need as much memory as the largest index.
  *
- * <p>SQLite has one such setting per process. It points to the open database that was opened last, unless the
- * application has set it. The class lock guards all state.
+ * <p>SQLite has only one temporary directory per process. If several databases are open, the directory of the most
+ * recently opened one is used. If the application has set a directory, this class does not change it. The class lock
+ * guards all state.
  */
 public final class TemporaryFiles implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TemporaryFiles.class);

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * as the open readers allow. The background thread never takes SQLite's write lock, so truncating a long WAL is left to
  * the apply thread.
  *
- * <p>A failed fsync is final. The operating system may have dropped the pages, and would report success next time.
+ * <p>A failed fsync is final. The operating system may have dropped the pages, and the next fsync would still report
+ * success.
  */
 public final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
@@ -28,7 +29,8 @@ public final class Checkpoints {
     private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
     // The apply thread should have to copy fewer pages than this when it truncates the WAL.
     private static final long PAGES_LEFT = 1 << 10;
-    // The apply thread postpones a truncation at most this many times in a row for the background thread to catch up.
+    // The apply thread may postpone a truncation so that the background thread can catch up, but at most this many
+    // times in a row.
     private static final int DEFERRALS_MAX = 3;
     // A truncation waits this long for open readers, most of which are short.
     private static final int READERS_MILLIS = 20;
@@ -39,7 +41,7 @@ public final class Checkpoints {
         /** Reports that {@link #truncate} should be called. */
         void logIsLong();
 
-        /** Reports that the member must stop. This is repeated until it has stopped. */
+        /** Reports that the member must stop. The call is repeated until the member has stopped. */
         void syncFailed();
     }
 
@@ -153,7 +155,8 @@ public final class Checkpoints {
 
     /**
      * Tries to empty the WAL. This requires a moment without readers, which may never occur by chance under heavy read
-     * load. No reader can begin during the wait, because readers begin on this thread, which is the apply thread.
+     * load. The method therefore waits briefly for the open readers to end. No reader can begin during the wait,
+     * because readers begin on this thread, which is the apply thread.
      *
      * @param writer the apply thread's connection; no connection may be in a write transaction
      */

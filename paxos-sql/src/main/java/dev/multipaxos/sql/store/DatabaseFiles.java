@@ -43,7 +43,8 @@ public final class DatabaseFiles {
     }
 
     /**
-     * Finds the database, and removes other database files that a crash or an open reader left over.
+     * Finds the database, and removes other database files that remain because of a crash, or because a reader still
+     * had them open.
      * @return the file; null if there is none
      */
     @Nullable
@@ -74,8 +75,8 @@ public final class DatabaseFiles {
     }
 
     /**
-     * {@return advice to the operator about an error} It suggests deletion only for a corrupt database, because an
-     * intact one may be the last copy.
+     * {@return advice to the operator about an error} The advice is to delete the database only if it is corrupt,
+     * because an intact database may be the last copy.
      */
     public String advice(SQLException e) {
         if (Connections.isCorruption(e)) {
@@ -156,7 +157,8 @@ public final class DatabaseFiles {
     }
 
     /**
-     * Removes all other database files. A file that a reader prevents from being deleted is removed at the next start.
+     * Removes all other database files. If a file cannot be deleted because a reader has it open, it is removed at the
+     * next start.
      */
     private void removeAllBut(String name) throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PREFIX + "*")) {

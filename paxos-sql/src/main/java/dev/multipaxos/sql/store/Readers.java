@@ -32,7 +32,7 @@ public final class Readers {
     private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
     private static final int KEPT = 8;
 
-    /** One loan of a connection, which sees one snapshot of the database. */
+    /** A connection that is borrowed from the pool. It sees one snapshot of the database until it is closed. */
     public final class Reader implements AutoCloseable {
         private final Path of;
         private final ReadingConnection connection;

@@ -32,8 +32,8 @@ import org.sqlite.jdbc4.JDBC4Statement;
  * A read-only connection that is lent to application code. It closes any statements that the application leaves open,
  * because an unfinished result set would show a stale snapshot to the next user. It can be closed while a query runs.
  *
- * <p>SQLite cannot reset a connection's settings. This class therefore records whether a user has done anything but run
- * queries, and such a connection is not reused.
+ * <p>SQLite cannot reset a connection's settings. A connection is therefore not reused if a user has done anything but
+ * run queries on it.
  */
 public final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
@@ -145,8 +145,8 @@ public final class ReadingConnection extends JDBC4Connection {
 
     /**
      * Returns the native database, and may mark this connection as not reusable. Functions, collations and handlers are
-     * registered on that object, which cannot be subclassed. Any caller but the driver's own statements and result sets
-     * is therefore assumed to change it.
+     * registered on the native database. Its class cannot be subclassed, so such changes cannot be intercepted. Every
+     * caller is therefore assumed to make a change, except the statements and result sets of sqlite-jdbc.
      */
     @Override
     public DB getDatabase() {
@@ -160,8 +160,8 @@ public final class ReadingConnection extends JDBC4Connection {
     }
 
     /**
-     * Does nothing. The driver calls this before a statement, and its own version would access the native database only
-     * for a transaction mode that is not in use.
+     * Does nothing. sqlite-jdbc calls this method before each statement, for a transaction mode that this class does
+     * not use. The inherited method would call {@link #getDatabase}, which would mark the connection as not reusable.
      */
     @Override
     public void tryEnforceTransactionMode() {}

@@ -6,8 +6,9 @@ import java.io.SyncFailedException;
 import java.nio.file.Path;
 
 /**
- * Accesses SQLite's write-ahead log (WAL) of a database file directly. That is safe because SQLite's locks are on the
- * database and shared-memory files; closing one of those anywhere in the process would release the locks.
+ * Accesses SQLite's write-ahead log (WAL) of a database file directly. That is safe because SQLite holds no lock on the
+ * WAL. The database file and the shared-memory file must not be accessed in this way, because closing either of them
+ * anywhere in the process would release SQLite's locks.
  */
 public final class WalFile {
     private static final int BUFFER_BYTES = 1 << 20;
@@ -35,9 +36,9 @@ public final class WalFile {
     }
 
     /**
-     * Writes the file's content again, so that the next fsync covers all of it. After a failed fsync of an earlier run,
-     * the operating system may cache pages that it has not stored and will not try to store again. The caller must hold
-     * SQLite's write lock.
+     * Writes the file's content again, so that the next fsync covers all of it. If an fsync failed before this process
+     * started, the operating system may cache pages that it has not stored and will not try to store again. The caller
+     * must hold SQLite's write lock.
      */
     public static void rewrite(Path database) throws IOException {
         if (bytes(database) == 0) {

@@ -11,7 +11,8 @@ import java.util.List;
 
 /**
  * The scripts of a migration, prepared to run as one transaction. The scripts' own BEGIN and COMMIT statements are
- * dropped. SQLite cannot switch foreign keys inside a transaction, so one setting applies to all statements.
+ * dropped. SQLite cannot switch foreign key enforcement on or off inside a transaction, so one setting applies to all
+ * statements.
  *
  * @param statements the statements to execute
  * @param foreignKeysOff whether the scripts make any change while foreign keys are off

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Classifies pragmas. Callers share SQLite connections, so no pragma may change a connection beyond a transaction. */
+/**
+ * Classifies pragmas. Callers share SQLite connections, so the effect of a pragma on a connection must not outlast the
+ * transaction.
+ */
 public final class Pragmas {
     public static final String FOREIGN_KEYS = "foreign_keys";
     public static final String DEFER_FOREIGN_KEYS = "defer_foreign_keys";

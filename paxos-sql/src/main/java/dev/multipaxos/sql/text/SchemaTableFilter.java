@@ -8,7 +8,8 @@ import java.util.stream.Collectors;
 
 /**
  * Hides the library's tables from statements that read {@code sqlite_schema}. Migration tools would otherwise find a
- * new database not empty, or try to drop those tables. A common table expression of the same name does the filtering.
+ * new database not empty, or try to drop those tables. The statement is rewritten with a common table expression that
+ * is also named {@code sqlite_schema} and omits those tables.
  */
 final class SchemaTableFilter {
     private static final Set<String> NAMES = Set.of("sqlite_master", "sqlite_schema");

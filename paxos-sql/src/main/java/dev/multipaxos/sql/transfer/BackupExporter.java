@@ -36,8 +36,8 @@ public final class BackupExporter {
                     .restore(1, MEMBERS, "export", FileStorage.at(directory.resolve("log")));
             try (SqlDatabase member = SqlDatabase.builder(directory)
                     .member(1, MEMBERS)
-                    // Claim the highest application version: the member's must not be lower than the backup's, and the
-                    // version does not affect SQL commands.
+                    // Claim the highest application version, because the member's version must not be lower than that
+                    // of the backup. This is harmless, because the version does not affect SQL commands.
                     .node(node -> node.version(Integer.MAX_VALUE))
                     .node(settings)
                     .node(node -> node.storage(FileStorage.at(directory.resolve("log")))

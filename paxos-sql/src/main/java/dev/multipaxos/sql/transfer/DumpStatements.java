@@ -6,8 +6,9 @@ import dev.multipaxos.sql.text.SqlText.Token;
 import java.util.List;
 
 /**
- * Translates the statements with which the output of {@code .dump} and {@code .schema} manages SQLite's internal tables
- * and storage. A cluster refuses them, but the script has the same effect without them.
+ * Adapts the scripts that the sqlite3 commands {@code .dump} and {@code .schema} produce. Some of their statements
+ * manage SQLite's internal tables and storage, and a cluster refuses such statements. They are dropped or replaced, so
+ * that the script still has the same effect.
  */
 final class DumpStatements {
     /**

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 
 /** Copies a snapshot of the cluster's database into a plain SQLite file. It takes no write lock. */
 public final class Exporter implements CopySource {
-    /** An export starts again if its snapshot is lost in a failover. */
+    /** The maximum number of attempts. An export starts again if its snapshot is lost in a failover. */
     private static final int ATTEMPTS = 3;
 
     private final Session session;

@@ -35,7 +35,10 @@ public final class Importer implements CopyTarget {
     /** The limit for waiting for another member's import, and for building an index. */
     private static final Duration TIMEOUT = Duration.ofDays(1);
 
-    /** An import that is too large to be replayed starts again after a failover. */
+    /**
+     * The maximum number of attempts. After a failover, a small transaction is replayed on the new leader, but a large
+     * import must start again.
+     */
     private static final int ATTEMPTS = 3;
 
     private static final int REQUEST_BYTES = 300_000;
@@ -92,8 +95,8 @@ public final class Importer implements CopyTarget {
     }
 
     private void copy(Path file) throws IOException {
-        // The first transaction only asks whether the file is needed. The integrity check runs without the write lock,
-        // because the leader takes the lock from an idle transaction.
+        // The first transaction only checks whether the import is still needed. It ends before the file's integrity is
+        // checked, because the leader rolls back a transaction that holds the write lock while it is idle.
         begin();
         session.rollback();
         try (SourceFile source = SourceFile.open(file)) {

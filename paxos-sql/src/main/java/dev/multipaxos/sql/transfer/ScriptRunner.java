@@ -220,7 +220,10 @@ public final class ScriptRunner {
         return new Place(script.name(), line, line);
     }
 
-    /** A statement as it was written. The parsed text must not be sent, because the server would rewrite it again. */
+    /**
+     * A statement as it was written. Parsing may rewrite a statement, and the server parses it too, so the original
+     * text is sent to avoid a second rewrite.
+     */
     private record Checked(String text, ParsedStatement.Kind kind) {}
 
     private void execute(Checked parsed, Place here) throws IOException {

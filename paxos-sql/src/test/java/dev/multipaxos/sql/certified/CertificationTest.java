@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests transactions whose data changes after they have run speculatively, but before they are applied from the log.
+ * Tests conflicts in command format 1 (the older protocol). In that format, a transaction first runs speculatively on
+ * one member, and its changes are then applied from the log. These tests change its rows between the two steps.
  */
 class CertificationTest {
     private final List<List<Request>> log = new ArrayList<>();

@@ -18,7 +18,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a database of format 1 applies the log and keeps its state across restarts and snapshots. */
+/**
+ * Tests that a database of command format 1 (the older protocol) applies the log and keeps its state across restarts
+ * and snapshots.
+ */
 class CertifiedDatabaseTest {
     private static final String ACCOUNTS =
             "CREATE TABLE account(id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK(balance >= 0), note TEXT) STRICT";

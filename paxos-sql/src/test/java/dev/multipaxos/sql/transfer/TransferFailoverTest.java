@@ -29,7 +29,7 @@ class TransferFailoverTest {
     private final List<SqlDatabase> members = new ArrayList<>();
     private int failovers;
 
-    /** Stops the leader once an import is too large to be replayed. */
+    /** Stops the leader once an import has grown too large to be replayed on the next leader. */
     private final class FailingEndpoint implements Endpoint {
         private final Endpoint real;
         private long writtenBytes;
