@@ -536,7 +536,7 @@ public final class FileStorage implements DurableStorage {
     public long rollJournal() throws StorageException {
         Journal open = working();
         try {
-            if (!gauge.space().isFull()) { // On a full disk, the reserved space is needed to keep the node running.
+            if (!gauge.space().isFull()) { // On a full disk, a new segment would take space that the node needs.
                 open.rollIfOutdated();
             }
         } catch (IOException | RuntimeException | Error e) {

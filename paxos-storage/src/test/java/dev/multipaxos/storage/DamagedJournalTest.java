@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how the storage handles inconsistent segments at startup, and how precisely it reports lost records. */
+/**
+ * Tests how the storage handles inconsistent segments at startup, and how precisely it reports lost records. A run
+ * lasts from one start of the storage to the next stop.
+ */
 class DamagedJournalTest extends SmallSegments {
     private Fixture.TolerantVisitor restartToleratingCorruption() throws StorageException {
         storage.close();

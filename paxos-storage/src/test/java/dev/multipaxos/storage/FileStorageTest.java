@@ -59,7 +59,7 @@ class FileStorageTest {
     @Test
     void a_sync_takes_one_write_and_one_fsync_for_any_number_of_records() throws Exception {
         MemoryDisk disk = new MemoryDisk();
-        // The background thread never runs, so the writes that enlarge the reserve are not counted.
+        // The background thread never runs, so its writes to the file that reserves disk space are not counted.
         try (FileStorage storage =
                 FileStorage.on(disk, work -> {}, Fixture.ids(1)).withSegmentBytes(4 << 20)) {
             start(storage);

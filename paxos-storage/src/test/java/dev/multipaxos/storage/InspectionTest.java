@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that an inspection reports the contents of a directory and all corruption in it. */
+/**
+ * Checks that an inspection reports the contents of a directory and all corruption in it. A durability mark is a stored
+ * journal position below which all data is known to be durable.
+ */
 class InspectionTest extends SmallSegments {
 
     /** Records each callback as a line of text. */

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when data is written to the journal, and where a segment ends. */
+/**
+ * Tests when data is written to the journal, and where a segment ends. A durability mark is an empty batch that records
+ * that all earlier data is durable.
+ */
 class JournalTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);

@@ -187,7 +187,8 @@ class SegmentReuseTest extends SmallSegments {
 
     /**
      * Creates a record whose bytes are all 1. In a reused file, such records write the same bytes to a sector again.
-     * {@link MemoryDisk} skips an unchanged sector, so if its earlier fsync failed, its data never reaches the disk.
+     * {@link MemoryDisk} skips an unchanged sector. If an earlier fsync of that sector failed, the data therefore never
+     * reaches the disk, which exposes the unsafe reuse.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -216,7 +217,8 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * The records end in the file's last page, so the file keeps its size and cannot reveal the failure.
+     * Recovery normally truncates the unused end of a segment whose fsync failed. Here the records end in the file's
+     * last page, so the file keeps its full size, and the size does not reveal the failure.
      */
     @Test
     void a_segment_whose_fsync_failed_in_its_last_page_is_not_reused() throws Exception {

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the lifecycle of a snapshot from creation to deletion, and which other snapshots are kept meanwhile. */
+/**
+ * Tests the lifecycle of a snapshot from creation to deletion, and which other snapshots are kept meanwhile. An
+ * unverified snapshot is either promoted, which marks it as verified, or dismissed, which discards it.
+ */
 class SnapshotLifecycleTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);

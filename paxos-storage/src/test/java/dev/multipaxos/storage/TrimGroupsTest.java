@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests which segments are retained when several groups are trimmed together, or when one group is trimmed repeatedly.
+ * A group is <i>copied</i> by appending all records that it still needs again.
  */
 class TrimGroupsTest extends SmallSegments {
     private long start(int segment) throws IOException {

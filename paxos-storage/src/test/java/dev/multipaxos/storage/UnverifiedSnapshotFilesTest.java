@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests unverified, verified and dismissed snapshots. A crash is simulated at every disk operation of the transitions
- * between these states.
+ * Tests unverified, verified and dismissed snapshots. A snapshot is unverified until a state machine has been restored
+ * from it. It is then promoted to verified, or it is dismissed (discarded) if the restore did not succeed. A crash is
+ * simulated at every disk operation of the transitions between these states.
  */
 class UnverifiedSnapshotFilesTest {
 

@@ -27,7 +27,7 @@ public final class BackgroundDeleter {
     private final Consumer<String> onGone;
     private volatile boolean closing;
 
-    /** Creates a deleter. After a file has been deleted or recycled, its name is passed to {@code onGone}. */
+    /** Creates a deleter. After a file has been deleted, or renamed for reuse, its name is passed to {@code onGone}. */
     public BackgroundDeleter(Disk disk, Executor background, Consumer<String> onGone) {
         this.onGone = onGone;
         this.disk = disk;

@@ -29,7 +29,10 @@ public final class DiskReserve implements SpareSpace {
     /** The space needed to replace the small metadata files, with a margin. */
     static final int SMALL_BYTES = 64 * 1024;
 
-    /** A minimal reserve can become a segment of this size, or of the configured segment size if that is smaller. */
+    /**
+     * The size of the segment that a minimal reserve can become. If the configured segment size is smaller, that size
+     * applies instead.
+     */
     static final int MINIMAL_SEGMENT_BYTES = 1024 * 1024;
 
     private static final int PAGE_BYTES = SegmentHeader.COPY_BYTES;

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Preallocates the next segment at its full size, so that an fsync need not update the file size. A preallocated
  * segment is called a spare. If the file of a trimmed segment is available, that file is recycled as a spare. Otherwise
  * a new file is filled with zeros. Spares are prepared in the background, and the storage thread takes them. This class
- * also extends the {@link DiskReserve} to full size. If a spare or the reserve cannot be created, the disk is reported
- * as full, long before the active segment fills up.
+ * also extends the {@link DiskReserve}, a file that holds space for use on a full disk, to its full size. If a spare or
+ * the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
  */
 public final class SegmentPreallocator {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
@@ -215,8 +215,8 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * Records the result of an attempt. The gauge is updated first, so that a thread that finds no spare also sees that
-     * the disk is full.
+     * Records the result of an attempt. The {@link SpaceGauge} is updated first, so that a thread that finds no spare
+     * also sees that the disk is full.
      */
     private void made(boolean done) {
         gauge.segmentMade(done);

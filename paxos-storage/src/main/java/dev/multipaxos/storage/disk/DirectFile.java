@@ -70,7 +70,7 @@ final class DirectFile implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            // Opening the file normally throws too, unless direct I/O caused the failure.
+            // Try again without direct I/O. If direct I/O was not the cause, this call throws too.
             FileChannel.open(path, StandardOpenOption.READ).close();
             return null;
         }

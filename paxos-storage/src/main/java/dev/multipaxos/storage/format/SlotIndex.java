@@ -31,8 +31,8 @@ public final class SlotIndex {
     private int[] crcBefore = new int[64];
 
     /**
-     * A byte range within a segment, aligned to record boundaries. It also has bounds for the slots that one group may
-     * have in this range.
+     * A byte range within a segment, aligned to record boundaries. Any slots that the requested group has in this range
+     * lie between {@code slotFrom} and {@code slotTo}.
      */
     public record Block(Segment segment, int start, int end, int crcBefore, long slotFrom, long slotTo) {}
 

@@ -20,7 +20,7 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
      * other kinds. This is safe, because the journal is complete without those snapshots.
      */
     public enum Kind {
-        /** The snapshot replaces the journal up to its slot. */
+        /** The snapshot is verified, and replaces the journal up to its slot. */
         COUNTS(""),
         /**
          * The snapshot is unverified. Its kind changes to {@code COUNTS} once a state machine has been restored from

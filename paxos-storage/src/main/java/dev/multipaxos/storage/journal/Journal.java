@@ -147,7 +147,10 @@ public final class Journal {
         }
     }
 
-    /** {@return approximately how many bytes can be appended before the space of the file {@code RESERVE} is needed} */
+    /**
+     * {@return approximately how many bytes can be appended before the journal needs the space that is reserved for a
+     * full disk}
+     */
     public long appendableBytes() {
         long further = segmentPreallocator.availableBytes();
         boolean inReserve = further == 0 && !directory.diskReserve().exists();

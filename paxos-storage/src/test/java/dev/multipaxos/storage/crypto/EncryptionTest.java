@@ -297,8 +297,8 @@ class EncryptionTest {
     }
 
     /**
-     * {@return the number of disk operations} If the power fails, the result is instead the number of attempted
-     * appends.
+     * Writes and trims until a trimmed segment is reused, and returns the number of disk operations. If the power
+     * fails, the result is instead the number of attempted appends.
      */
     private int reuseSegment(MemoryDisk used) throws StorageException {
         FileStorage storage = on(used, keys);
@@ -311,7 +311,7 @@ class EncryptionTest {
             }
             storage.trim(1, 7, storage.durablePosition(), 0);
             int segments = used.journals().size() - used.spares().size();
-            // the first preallocated segment is a new file
+            // Start two more segments, because the first of them is a new file and only the second is a reused one.
             while (used.journals().size() - used.spares().size() < segments + 2) {
                 Stored.of(1, ++slot, 3_000).appendTo(storage);
                 storage.sync();

@@ -195,8 +195,9 @@ class DiskSpaceTest {
     }
 
     /**
-     * Starts a storage that has a spare segment and a reserve. Even if the disk has no free space, this storage can
-     * still fill the rest of its active segment, the spare and the reserve.
+     * Starts a storage that has a spare segment and a reserve (a file that holds space for use on a full disk). Even if
+     * the disk has no free space, this storage can still fill the rest of its active segment, the spare and the
+     * reserve.
      */
     private FileStorage withSpareAndReserve() throws StorageException {
         FileStorage storage = Fixture.on(disk).withSpaceWatermarks(2, 1);

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests a storage with a nearly empty journal while another program repeatedly uses up all free space. */
+/**
+ * Tests a storage with a nearly empty journal while another program repeatedly uses up all free space. The storage then
+ * depends on its reserve, a file that holds space for use on a full disk.
+ */
 class FullDiskReserveTest {
 
     private static final int SEGMENT_BYTES = 2 * DiskReserve.MINIMAL_SEGMENT_BYTES;

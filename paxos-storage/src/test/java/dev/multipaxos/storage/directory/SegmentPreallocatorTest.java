@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests when the next segment is preallocated, how much space the preallocation needs, and which state a failed
- * preallocation leaves.
+ * preallocation leaves. A preallocated segment is called a spare. The reserve is a file that holds space for use on a
+ * full disk, and the small files are the identity file and the manifest.
  */
 class SegmentPreallocatorTest extends SmallSegments {
 
