@@ -54,7 +54,8 @@ final class LocalTransport implements Transport {
     private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the destinations of sent frames
     // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
-    // A node that was started with cluster(…) may have an id that differs from the number of its transport.
+    // Maps a peer's id to the number under which its transport is registered in the network. The two may differ for a
+    // node that was started with cluster(…).
     private final Map<Integer, Integer> numbers = new ConcurrentHashMap<>();
     private volatile int id;
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();

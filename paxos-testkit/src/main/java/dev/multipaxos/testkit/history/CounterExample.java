@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
- * first return of an operation after which no order can explain the results so far. Then as many operations as possible
- * are <i>excused</i>. The result of an excused operation is ignored, and the search may assume either that the
- * operation was executed before it returned or that it was never executed. Excusing an operation can only permit more
- * orders, so it cannot create a violation.
+ * earliest response at which the results so far can no longer be explained by any order of the operations. Then as many
+ * operations as possible are <i>excused</i>. The result of an excused operation is ignored, and the search may assume
+ * either that the operation was executed before it returned or that it was never executed. Excusing an operation can
+ * only permit more orders, so it cannot create a violation.
  *
  * <p>If allowing both cases makes the search too expensive, the search assumes that the excused operations were
  * executed, and ignores only their results. This fallback is cheaper for long histories, but more expensive for short
@@ -42,8 +42,8 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private boolean wereExecuted; // Whether the proof had to assume that the excused operations were executed.
 
     /**
-     * Creates a counterexample from the operations of one partition. An operation returns at time {@code end}, and no
-     * order can explain the results up to that time.
+     * Creates a counterexample from the operations of one partition. {@code end} is the time of the first response at
+     * which no order can explain the results so far.
      */
     CounterExample(
             Specification<S, C, R> specification,

@@ -4,8 +4,8 @@ import java.util.Optional;
 
 /**
  * The specification of a key-value map. Most replicated objects can be modeled as such a map. Each key is a separate
- * partition. The state of a partition is the key's value, or an empty {@code Optional} if the key has no value. A map
- * with one key is a register.
+ * partition, so its history is checked independently. The state of a partition is the key's value, or an empty
+ * {@code Optional} if the key has no value. A map with one key is a register.
  *
  * @param <K> the key type
  * @param <V> the value type

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class LinearizabilityChecker<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     /**
-     * The default step limit per partition. With a higher limit, the checker can reach a verdict on harder histories.
-     * Each step may store one search state, which takes about 150 bytes.
+     * The default step limit for each partition (an independent part of the object, such as one key). A step is one
+     * call to the specification. With a higher limit, the checker can reach a verdict on harder histories. Each step
+     * may store one search state, which takes about 150 bytes.
      */
     public static final long STEPS_MAX = 1_000_000;
 

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the dependency edges of one list. The order of the appends is taken from the read that returned the most
- * elements. Appends that appear in no read come after the appends that were read, in any order.
+ * Adds the dependency edges for one key that holds a list. The order of the appends is taken from the read that
+ * returned the most elements. Appends that appear in no read come after the appends that were read, in any order.
  */
 final class ListEdges {
 

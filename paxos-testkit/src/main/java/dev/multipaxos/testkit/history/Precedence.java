@@ -6,8 +6,9 @@ import java.util.List;
 
 /**
  * Determines which transactions ended before a given transaction began. Committed transactions are arranged in rows,
- * and each row is sorted by end time. Real-time order uses a single row, and client order uses one row per client. The
- * predecessors of a transaction form a prefix of its row, so the index of the last predecessor identifies them all.
+ * and each row is sorted by end time. If the order of all transactions matters, there is a single row. If only each
+ * client's own order matters, there is one row per client. The predecessors of a transaction form a prefix of its row,
+ * so the index of the last predecessor identifies them all.
  */
 final class Precedence {
 

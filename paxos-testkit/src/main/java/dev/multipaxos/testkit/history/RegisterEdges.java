@@ -27,7 +27,7 @@ final class RegisterEdges {
     private final List<Written> order = new ArrayList<>();
     // the intervals during which the register had a value, each ended by a deletion
     private final List<Presence> presences = new ArrayList<>();
-    private @Nullable Written presentSince; // the write after which the register always had a value
+    private @Nullable Written presentSince; // the write that began the current such interval
     private final Map<Integer, Written> foundSince =
             // For each transaction that overwrote a value: the write that began the interval in which the register had
             // a value.

@@ -186,7 +186,8 @@ final class Replay {
 
     private @Nullable Anomaly outOfOrder(Order order) {
         Precedence precedence = new Precedence(history, sorted, order);
-        // for each position: the transaction with the highest timestamp so far in that row
+        // Precedence sorts the transactions into rows by end time. For each position in a row, this array holds the
+        // transaction with the highest timestamp up to that position.
         int[] highest = new int[precedence.places()];
         for (int place = 0; place < highest.length; place++) {
             int t = precedence.at(place);

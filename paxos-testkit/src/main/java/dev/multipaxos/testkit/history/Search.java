@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * come next if it was invoked before any of the remaining required operations returned. If the specification
  * contradicts that operation's result, the search tries another operation. When no operation is left to try, the search
  * backtracks. Lowe's memoization ("Testing for linearizability", 2017) makes the search practical: if two orders
- * contain the same operations and lead to the same state, only the first order is explored further ({@link Visited}).
- * When the result of a read matches the current state, no alternative to that read is tried ({@link Reads}). An
- * optional operation is used only where it changes the state, and the search uses as few consecutive optional
- * operations as possible.
+ * contain the same operations and lead to the same state, only the first order is explored further ({@link Visited}). A
+ * read does not change the state, so when its result matches the current state, no alternative to that read is tried
+ * ({@link Reads}). An optional operation is used only where it changes the state, and the search uses as few
+ * consecutive optional operations as possible.
  */
 final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
 

@@ -90,7 +90,10 @@ final class CheckedStore {
         return slot;
     }
 
-    /** Flushes a managed store, and waits for the flush so that the simulation does not depend on its duration. */
+    /**
+     * Flushes the store if it belongs to a {@link ManagedStateMachine}, and waits for the flush so that the simulation
+     * does not depend on its duration.
+     */
     void flush() {
         if (machine instanceof ManagedStateMachine<?, ?> managed) {
             workload.guard(() -> "store: `requestFlush` of " + describeOwner.get(), () -> {

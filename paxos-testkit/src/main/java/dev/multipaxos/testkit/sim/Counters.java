@@ -25,7 +25,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Default workloads for hosts: a counter with a timer, with {@code sessionEnded}, or with its own store. */
+/**
+ * The default workloads for simulated hosts. There are three kinds of counter: one uses a timer, one uses
+ * {@code sessionEnded}, and one has its own store.
+ */
 final class Counters implements Workload<Long, Long> {
 
     private static final long QUERY = -1;

@@ -114,7 +114,8 @@ final class Diagram {
 
     /**
      * Finds the messages to hide. A message is a repeat if it equals the previous message of its type on the same link.
-     * A repeat is hidden if it was lost, or if it is a heartbeat, a heartbeat response or a {@code Holds} message.
+     * A repeat is hidden if it was lost, or if it is a heartbeat, a heartbeat response or a {@code Holds} message (a
+     * member's report of the slots that it has stored and applied).
      */
     private void findQuiet() {
         Map<List<Object>, Message> last = new HashMap<>();

@@ -13,8 +13,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the directory of a store while its background threads, such as compactions, may be writing. A copy counts only
- * if no file changed while it was made, so it is a state that a crash could have left.
+ * Copies the directory of a store while its background threads, such as compactions, may be writing. A copy is accepted
+ * only if no file changed while it was made. The copy is therefore a state that a crash could have left.
  */
 final class DirectoryCopy {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

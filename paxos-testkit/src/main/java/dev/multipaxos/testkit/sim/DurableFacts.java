@@ -242,7 +242,10 @@ final class DurableFacts {
         return slot <= upTo ? slot : 0;
     }
 
-    /** Sets the incarnation of a member on a host, whose recovery is not reported to this class. */
+    /**
+     * Sets the number of starts so far. This is needed for a member on a host, because its recoveries are not reported
+     * to this class.
+     */
     void isInLife(int life) {
         lives = life;
     }
@@ -272,8 +275,8 @@ final class DurableFacts {
     }
 
     /**
-     * Checks the recovered state against the state that was durable before the restart. Also records which coverage
-     * situations the recovery reached.
+     * Checks the recovered state against the state that was durable before the restart. Also records which
+     * {@link Situation}s the recovery reached, to measure coverage.
      */
     void checkRecovered(SimulatedNode node, Observer observer) {
         check(

@@ -24,8 +24,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one group on simulated hosts: its durable records and messages against the rules of the protocol, and its
- * executions and results against one common history.
+ * Checks one group on simulated hosts. The group's durable records and messages must follow the rules of the protocol.
+ * All members must execute the same sequence of commands and events, which is the group's <i>history</i>, and must
+ * return the same results.
  */
 final class GroupChecker {
 
@@ -144,7 +145,7 @@ final class GroupChecker {
 
     // ---- calls
 
-    /** Records that the group's name may be reused, so that the group must not serve any later call. */
+    /** Records that the group has been removed. Its name may now be reused, so it must not serve any later call. */
     void isRemoved() {
         isRemoved = true;
     }
@@ -253,7 +254,7 @@ final class GroupChecker {
     }
 
     /**
-     * Checks a frame that a member sends during the given incarnation of its host.
+     * Checks a frame that a member sends in the run of its host that has the number {@code life}.
      *
      * @param message null if the frame holds no protocol message
      * @return whether the message is the first one of a new leader

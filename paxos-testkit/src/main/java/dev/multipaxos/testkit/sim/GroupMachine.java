@@ -4,7 +4,10 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.host.HostedGroup;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a simulated group's state machine that reports each command and event to the group's history. */
+/**
+ * The part of a simulated group's state machine that reports each command and event to the group's history, which is
+ * the sequence that all members must execute.
+ */
 abstract class GroupMachine {
 
     /** The exception that {@code apply} throws when {@code throwsNext} is set. */

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /**
-     * The surroundings of a group on hosts.
+     * The context of a workload that runs as one of many groups on hosts.
      *
      * @param group the group's name
      * @param places the resources that all groups share

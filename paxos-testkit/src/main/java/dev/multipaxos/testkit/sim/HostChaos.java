@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Injects faults and changes of the catalog into hosts. At most one host loses data. In a run with data loss, all
- * groups have at least three members, so every group must be able to recover.
+ * Injects faults into hosts, and makes random changes to the catalog (the list of groups and their replicas). At most
+ * one host loses data. In a run with data loss, all groups have at least three members, so every group must be able to
+ * recover.
  *
  * @param <H> the kind of host
  */
@@ -35,7 +36,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     private final List<String> names;
     private String name = ""; // the group that the current fault targets
 
-    /** Begins the injection of faults into the groups of a load. */
+    /** Begins to inject faults into the groups that {@code load} calls. */
     HostChaos(SimulatedHosts<H> world, HostSwarm swarm, SimulationConfig config, HostLoad load) {
         super(world, swarm, SCHEDULED_FAULTS, config, world.random.split());
         this.world = world;
@@ -43,7 +44,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         this.network = world.network;
         this.names = load.names();
         world.beginFaults();
-        // A slow disk or state machine is counted when a step is actually delayed.
+        // Count these faults as injected. A slow disk or state machine is counted only when it delays a step.
         PROPERTIES.stream()
                 .filter(fault -> fault != Fault.SLOW_DISK && fault != Fault.SLOW_STATE_MACHINE)
                 .filter(swarm::has)

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the records and frames of simulated hosts to the {@link GroupChecker} of their group, and checks the rules
- * that concern several groups. The catalog is checked like any other group.
+ * that concern several groups. The catalog, which is the group that lists all other groups, is checked like any other
+ * group.
  */
 final class HostInvariantChecker {
 
@@ -33,7 +34,7 @@ final class HostInvariantChecker {
     static final int TIMER = -1;
     static final int SESSION_ENDED = -2;
 
-    /** The owner of a part of a host's journal. */
+    /** The group and member to which some of the records in a host's journal belong. */
     record Part(GroupChecker group, int member) {}
 
     /** Holds the content of one decoded frame. */
@@ -137,7 +138,10 @@ final class HostInvariantChecker {
         catalog.opened(node.replica(), node.identity().founding());
     }
 
-    /** {@return the owner of the records with this number in a host's journal, or null if it has not been opened} */
+    /**
+     * {@return the owner of the records that have this group number in a host's journal} The result is null if the host
+     * has not opened that replica.
+     */
     @Nullable
     Part part(int host, int number) {
         return number == BootstrapConfig.CATALOG ? new Part(catalog, host) : parts.get(key(host, number));

@@ -28,10 +28,13 @@ final class HostRecovery {
     /** A timer that is due later than this is not awaited. */
     private static final long TIMER_MILLIS = 10_000;
 
-    /** A group whose timer fires this many times without any call is not expected to become quiescent. */
+    /**
+     * A group whose timer fires this many times without any call is not expected to become quiescent (idle, without
+     * ticks or messages).
+     */
     private static final int PERIODIC_TIMERS = 3;
 
-    /** The number of groups that the simulated threads serve well within one heartbeat interval. */
+    /** The simulated threads need much less than one heartbeat interval to serve this many groups. */
     private static final int GROUPS_PER_HEARTBEAT = 100;
 
     private static final String FILLER = "(filler)";
@@ -185,7 +188,8 @@ final class HostRecovery {
                 "all hosts have joined or left",
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
-        // A host may be retired while a group grows onto it. The group then stays smaller until another host joins.
+        // A host may be retired while a group is adding a replica on it. The group then stays smaller until another
+        // host joins.
         int hosts = world.catalog().hosts().size();
         for (GroupEntry group : groups()) {
             Checks.check(
@@ -353,8 +357,8 @@ final class HostRecovery {
 
     /**
      * {@return whether a snapshot transfer prevents the deletion of old segments} For half a minute, the sender of a
-     * snapshot keeps the log entries that follow that snapshot. Journal compaction copies these entries to new segments
-     * only if the group is not the catalog and the disk has no corruption.
+     * snapshot keeps the log entries that follow that snapshot. Journal compaction normally copies these entries to new
+     * segments. It leaves them in the old segments if they belong to the catalog, or if the disk has corruption.
      */
     private static boolean keepsLogInPlace(SimulatedHost host) {
         return host.runtime().catalogNode().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE
@@ -385,7 +389,8 @@ final class HostRecovery {
         hosts.forEach(host -> old.put(host, host.segments()));
         long copied = 0;
         for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
-            // For each byte that a compaction copied, the journal must grow by four more bytes before the next one.
+            // A compaction postpones the next compaction: the journal must first grow by four bytes for each byte that
+            // was copied.
             copied = Math.max(
                     copied,
                     old.keySet().stream()

@@ -66,7 +66,7 @@ final class HostSimulation implements SimulationRun {
         return world.result(seed, world.witness.choices());
     }
 
-    /** Gives some groups a remote client. Such a group is never quiescent while faults are injected. */
+    /** Gives some groups a remote client. Such a group never becomes idle while faults are injected. */
     private void addClient(WorkloadGroup group, HostLoad calls) {
         if (!world.isCalm() && clients.size() < CLIENTS_MAX && world.random.nextInt(4) == 0) {
             RemoteClient client = new HostedGroupClient(world, group, calls);

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
  * @param groups the number of group names
  * @param segmentBytes the size of a journal segment
  * @param snapshotEveryBytes the growth of a journal between two compactions
- * @param keepBytes the size of the compacted part of a journal that is kept
+ * @param keepBytes how many bytes at the end of a journal are kept even if they are obsolete
  * @param chaosMicros the mean time between two fault injections
  * @param lossyHost the only host whose disk may be corrupted
  * @param faults the enabled faults
@@ -81,7 +81,10 @@ record HostSwarm(
                 drawn);
     }
 
-    /** {@return the number of hosts, including retired ones, up to which new hosts join while faults are injected} */
+    /**
+     * {@return the maximum number of hosts, including retired ones} New hosts join up to this number while faults are
+     * injected.
+     */
     int hostsMax() {
         // No host joins a lone initial host, because that host would have to be restarted first.
         return hosts == 1 ? 1 : hosts + HOSTS_JOINING;

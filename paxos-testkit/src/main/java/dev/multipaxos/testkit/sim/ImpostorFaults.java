@@ -32,13 +32,13 @@ final class ImpostorFaults {
     private static final int STARTS_MAX = 400;
     private static final int ATTEMPTS_MAX = 50;
 
-    /** A copy of a node's disk from one of its incarnations. */
+    /** A copy of a node's disk that was taken at boot count {@code life}. */
     private record Copy(SimulatedDisk disk, long life) {}
 
     /**
      * A disk copy whose boot count was raised by restarting it repeatedly without contact with any peer. The copy was
      * taken at boot count {@code life}. It first meets its peers at boot count {@code firstContact}, and it then
-     * presents the given restart token.
+     * presents {@code token}, the random number that distinguishes its restart from restarts of the original disk.
      */
     private record Inflated(long life, long firstContact, long token) {}
 

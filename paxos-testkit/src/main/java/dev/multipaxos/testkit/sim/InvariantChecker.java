@@ -31,7 +31,7 @@ final class InvariantChecker {
     private static final int PLACE_BITS = 20; // the bits that hold the index of a command in its slot
 
     private final ConsensusChecker consensus;
-    private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, across its incarnations
+    private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, across its restarts
     private final Map<Long, Long> hashes = new HashMap<>(); // by slot: the hash of all results up to that slot
     private final Map<Long, Bytes> commands = new HashMap<>(); // submitted commands, by call id
     private final Map<Long, Long> places = new HashMap<>(); // where commands were executed, by the call's id

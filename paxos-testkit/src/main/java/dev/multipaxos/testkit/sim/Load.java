@@ -41,7 +41,7 @@ final class Load<C, R extends @Nullable Object> {
     private final GuardedWorkload<C, R> workload;
     private final DeterminismCheck<C, R> determinismCheck;
     private final Map<Integer, Integer> lives = new HashMap<>(); // by node
-    private final Map<Long, Store> stores = new HashMap<>(); // by node or placement, for durable state machines
+    private final Map<Long, Store> stores = new HashMap<>(); // by node or replica, for durable state machines
     private final BiConsumer<Long, @Nullable Bytes> outcomes;
     private final int paddingMax;
     private final SplittableRandom random;
@@ -156,7 +156,7 @@ final class Load<C, R extends @Nullable Object> {
         return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
     }
 
-    /** {@return a state machine for a host} {@code store} is the number of the replica's placement. */
+    /** {@return a state machine for a host} {@code store} is the number that identifies the replica on that host. */
     CheckedMachine<C, R> machineOnHost(int host, int life, int store, SplittableRandom checks) {
         Store files = stores.computeIfAbsent(HostInvariantChecker.key(host, store), none -> new Store(workload, store));
         return new CheckedMachine<>(workload, determinismCheck, checks, host, life, files);

@@ -29,8 +29,8 @@ final class ObservedHostStorage extends PassingStorage {
      * Wraps a storage.
      *
      * @param parts returns the owner of the records that have a given group number
-     * @param onCompaction receives the journal's growth during a compaction that has copied logs, and 0 for any other
-     *     compaction
+     * @param onCompaction is called after each journal compaction, with the number of bytes that were appended since
+     *     the compaction began to copy records; 0 if it copied none
      */
     ObservedHostStorage(
             DurableStorage storage, IntFunction<HostInvariantChecker.@Nullable Part> parts, LongConsumer onCompaction) {

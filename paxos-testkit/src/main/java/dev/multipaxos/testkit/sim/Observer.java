@@ -26,7 +26,7 @@ final class Observer {
         boolean leads;
         int inFlight;
         long clearedUpTo;
-        long readRound; // the last read round that the node started
+        long readRound; // the node's last heartbeat round for reads
         // A slot whose contents the node lost; 0 if there is no such slot, and negative before the node's first turn.
         long unknown = -1;
         boolean rebuilds;
