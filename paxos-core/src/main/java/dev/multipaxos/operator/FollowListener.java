@@ -4,7 +4,8 @@ package dev.multipaxos.operator;
 public interface FollowListener {
 
     /**
-     * Reports an event, such as a finished backup, a switch to another member, a gap, or the start or end of a stall.
+     * Reports an event, such as a finished backup, a switch to another member, a gap in the copied log, or the start or
+     * end of a stall.
      *
      * @param message a human-readable description of the event
      */

@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param clusterSlot the highest slot that a member has reported as chosen; this value is out of date while the copy is
  *     stalled
  * @param lag how far the copy lags: the directory contains every command that was acknowledged more than this duration
- *     ago. The lag is based on a confirmation from a quorum, which is obtained about once a second
+ *     ago. To measure the lag, the backup asks a quorum about once a second where the log ends
  * @param stall the reason why the copy is stalled, that is, has made no progress for longer than the timeout; empty if
  *     the copy is not stalled
  */

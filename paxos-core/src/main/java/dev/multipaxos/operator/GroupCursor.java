@@ -18,7 +18,10 @@ final class GroupCursor {
 
     private static final long RETRY_NANOS = MemberRequests.RETRY_MILLIS * 1_000_000;
 
-    /** How long a brief request may take before another replica is asked. This doubles with each failure. */
+    /**
+     * How long a request that normally gets a quick response may take before another replica is asked. This time
+     * doubles with each failure.
+     */
     private static final long PATIENCE_NANOS = 6_000_000_000L;
 
     private final int id;
@@ -75,7 +78,7 @@ final class GroupCursor {
         return completeMillis;
     }
 
-    /** {@return the slot of the latest confirmation, or {@link #UNCONFIRMED}} */
+    /** {@return the slot that a quorum last confirmed as the end of the log, or {@link #UNCONFIRMED}} */
     long confirmedSlot() {
         return confirmedSlot;
     }
@@ -161,7 +164,7 @@ final class GroupCursor {
         return UNCONFIRMED;
     }
 
-    /** Collects the outcome of a read barrier, if there is one. */
+    /** Handles the response to the read index request that {@link #polled} sent, once the request has ended. */
     void collectBarrier() throws IOException {
         CompletableFuture<Long> passed = barrier;
         if (passed != null && passed.isDone()) {
@@ -195,7 +198,10 @@ final class GroupCursor {
         return false;
     }
 
-    /** Uses the most advanced replica's last slot in place of a confirmation. {@return whether there is a replica} */
+    /**
+     * Treats the most advanced replica's last slot as the end of the log, although no quorum has confirmed it.
+     * {@return whether there is a replica}
+     */
     boolean acceptStale() {
         Optional<Replica> best = replicas.stream().max(Comparator.comparingLong(Replica::chosenUpTo));
         best.ifPresent(replica -> {
@@ -214,7 +220,9 @@ final class GroupCursor {
 
     // ---- sources and failures
 
-    /** {@return the replica to ask next among those that have reached a slot; null if there is none} */
+    /**
+     * {@return the replica to ask next, among those that have reached the slot {@code needed}; null if there is none}
+     */
     @Nullable
     Replica source(long needed) {
         List<Replica> able = replicas.stream()

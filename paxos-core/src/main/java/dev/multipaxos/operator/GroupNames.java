@@ -20,7 +20,10 @@ final class GroupNames {
         return groups + (groups == 1 ? " group" : " groups");
     }
 
-    /** {@return one indented line for each of the first groups, given a map from their names to remarks} */
+    /**
+     * {@return one indented line per group, for at most {@link #LISTED_MAX} groups} The map holds a remark for each
+     * group name.
+     */
     static String lines(Map<String, String> remarks) {
         return new TreeMap<>(remarks)
                         .entrySet().stream()

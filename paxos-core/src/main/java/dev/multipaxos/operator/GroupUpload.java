@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The group is first created with a {@linkplain GroupEntry.Seed seed}, which identifies its data. A host does not
  * open its replica of such a group until it has that data, so no call ever sees an empty or partial state. The data is
- * then sent to each of the group's hosts. If the restore is repeated, it continues with the hosts that still lack it.
+ * then sent to each of the group's hosts. If the restore is repeated, it continues with the hosts that still lack the
+ * data.
  */
 final class GroupUpload implements HostSource.Destination {
     private static final int PART_BYTES_MAX = 512 << 10;

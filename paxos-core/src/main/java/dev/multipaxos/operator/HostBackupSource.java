@@ -25,12 +25,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a backup of hosts. {@link BackupSource} selects and verifies the files as it does for nodes. For hosts, the
- * "snapshot" in these files is a full backup, and each "slot" of the log is a batch of entries. The entries are read
- * once to plan the restore, and again to copy the groups.
+ * Reads the backup of a host cluster. {@link BackupSource} selects and verifies the files as it does for nodes. For
+ * hosts, the files hold {@link BackupEntry entries}, each of which is a piece of one group's data or a change to the
+ * list of groups. The entries of a full backup take the place of a node's snapshot, and each later batch of entries
+ * takes the place of one slot of a node's log. The entries are read once to plan the restore, and again to copy the
+ * groups.
  */
 final class HostBackupSource implements HostSource {
-    /** A group that lags behind a continuous backup by more than this is reported. */
+    /** A group is reported if its copy is older than the rest of a continuous backup by more than this. */
     private static final long LAG_MILLIS_MAX = 10_000;
 
     private interface EntryVisitor {
@@ -117,7 +119,8 @@ final class HostBackupSource implements HostSource {
 
     /** {@return the time up to which a group or the catalog is known to be complete} */
     long completeMillis(int id) {
-        // If batches are missing, the progress record does not describe the batches that were read.
+        // The directory records the time up to which it is complete (BackupProgress). That time cannot be trusted if
+        // batches are missing.
         long fullMillis = files.header().isStale() ? 0 : files.header().writtenMillis();
         return Math.max(fullMillis, scan.completeMillis(id, missing.isEmpty() ? files.completeMillis() : fullMillis));
     }

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends an operator's requests for any number of groups over one connection per host. A host disconnects a client that
- * has too many unsent responses, so requests wait in a queue while the expected responses exceed a window. Thread-safe.
+ * has too many unsent responses, so this class limits the total size of the responses that it expects from each host
+ * ({@link #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
  */
 final class HostConnections {
     /** Half of the default size of a host's queue for one client. */

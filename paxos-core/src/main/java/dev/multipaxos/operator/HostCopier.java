@@ -57,7 +57,8 @@ final class HostCopier {
     private final NavigableMap<Integer, GroupTransfer> groups = new TreeMap<>();
     private final GroupTransfer.Sink sink = new GroupSink();
     private final Semaphore responses = new Semaphore(0);
-    private SnapshotPart.@Nullable Header listed; // The header of the last listing.
+    // The catalog's header in the last BackupEntry.Listing that was written.
+    private SnapshotPart.@Nullable Header listed;
     private List<HostEntry> listedHosts = List.of();
     private long listedMillis; // The time up to which an earlier copier has listed the groups.
     private boolean copiesGroups;
@@ -208,7 +209,7 @@ final class HostCopier {
         return problems;
     }
 
-    /** Adds a listing if the groups in the catalog have changed. */
+    /** Adds a {@link BackupEntry.Listing}, which updates the backup's list of groups, if the catalog has changed. */
     private void list(long unknownSinceMillis) throws IOException {
         Set<Integer> ids = new TreeSet<>(listed == null ? groups.keySet() : Set.of());
         for (Integer id = replica.catalog().nextChanged();

@@ -19,9 +19,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a backup directory of hosts up to date, as {@link LogCopy} does for nodes. The directory has the same files,
- * but each slot of its log is a batch of entries from many groups. A full backup has the number of the last batch that
- * was written before it began. Owned by one thread.
+ * Keeps the backup directory of a host cluster up to date, as {@link LogCopy} does for nodes. The directory has the
+ * same files, but each slot of its log is a batch of {@link BackupEntry entries} from many groups. The copy works in
+ * rounds, each of which fetches the new slots of all groups. The batches are numbered, and a full backup gets the
+ * number of the last batch that was written before the backup began. Owned by one thread.
  */
 final class HostLogCopy {
     private static final long ROUND_MILLIS = 500;
@@ -44,7 +45,8 @@ final class HostLogCopy {
     private boolean hasStarted; // Whether logs have been copied in this run.
     private boolean needsBackup; // Whether a file that a restore needs has disappeared.
     private long batch; // The last batch that was written.
-    // The lagging groups in the last Behind entry; null if none was written since the newest backup began.
+    // The lagging groups that the last BackupEntry.Behind listed; null if no such entry was written since the newest
+    // backup began.
     private @Nullable Map<Integer, Long> behind;
 
     private HostLogCopy(
@@ -100,12 +102,12 @@ final class HostLogCopy {
         }
     }
 
-    /** Starts a new log file, so that the files before the backup can be deleted. */
+    /** Starts a new log file, so that the files that precede the new full backup can be deleted. */
     private BackupWriter beginBackup() throws IOException {
         files.close();
         behind = null; // Forces the next round to write a batch, so that the next backup gets a higher number.
-        // Only a backup that depends on no earlier file may be stale. The copy of the log continues from its current
-        // position, so any later backup must reach at least that position.
+        // Only a backup that depends on no earlier file may be stale (lack acknowledged commands). The copy of the log
+        // continues from its current position, so any later backup must reach at least that position.
         return new HostBackupTask(probe, only, options.withStaleAllowed(options.allowsStale() && isStarting), batch);
     }
 

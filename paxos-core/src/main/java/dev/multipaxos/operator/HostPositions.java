@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Asks all hosts of a cluster where the logs of their replicas end, and pauses the hosts' groups. A host that is down
- * or hung delays a poll only briefly. Owned by one thread.
+ * Asks all hosts of a cluster where the logs of their replicas end, and can make the hosts pause their proposals for a
+ * consistent backup. A host that is down or hung delays a poll only briefly. Owned by one thread.
  */
 final class HostPositions {
     private static final long SURVEY_NANOS = 10_000_000_000L;
@@ -80,8 +80,8 @@ final class HostPositions {
         Map<Integer, CompletableFuture<List<GroupPosition>>> asked = new HashMap<>();
         addresses.forEach((host, address) -> {
             if (!pending.containsKey(host)) {
-                // Check the host's cluster identity unless its last poll succeeded. The handshake alone cannot
-                // distinguish this cluster from a later one with the same configuration.
+                // Check which cluster the host belongs to, unless its last poll succeeded. The handshake alone cannot
+                // distinguish this cluster from one that was bootstrapped later with the same configuration.
                 CompletableFuture<?> identified =
                         latest.containsKey(host) ? CompletableFuture.completedFuture(true) : probe.identify(address);
                 asked.put(host, identified.thenCompose(same -> pages(address, 0)));
@@ -166,7 +166,7 @@ final class HostPositions {
 
     /**
      * Asks the responding hosts to propose no commands for a while; 0 ends the pause. Failures are ignored, because the
-     * caller checks that the groups do not change.
+     * caller does not rely on the pause: it checks that the groups have not changed.
      */
     void pause(int millis) throws IOException {
         awaitBriefly(latest.keySet().stream()

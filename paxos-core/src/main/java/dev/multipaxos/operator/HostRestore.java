@@ -144,8 +144,8 @@ final class HostRestore implements RestorePlan {
 
     /**
      * Writes the groups first and the catalog last. An interrupted restore therefore leaves the catalog incomplete. The
-     * host detects this and refuses to start, because the origin in its bootstrap configuration specifies the slot that
-     * the catalog must reach.
+     * host detects this and refuses to start, because its bootstrap configuration records the slot that the restored
+     * catalog must reach ({@link BootstrapConfig.Origin}).
      */
     @Override
     public void write(Target target, DurableStorage storage) throws IOException {

@@ -12,7 +12,10 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The source of a restore of hosts. It provides the list of groups, and each group's history up to some slot. */
+/**
+ * The source from which a host cluster is restored. It provides the list of groups, and each group's history up to some
+ * slot.
+ */
 interface HostSource extends Closeable {
 
     /**
@@ -45,7 +48,10 @@ interface HostSource extends Closeable {
     /** {@return the catalog's slot, log time, feature levels and membership} */
     SnapshotPart.Header catalog();
 
-    /** {@return the highest number that the old cluster is known to have given to a group or a placement} */
+    /**
+     * {@return the highest number that the old cluster is known to have given to a group or a placement (a group's
+     * replica on one host)}
+     */
     int lastNumber();
 
     /** {@return the hosts that have announced themselves to the old catalog} */

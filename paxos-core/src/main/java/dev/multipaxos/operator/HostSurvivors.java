@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Reads the data directories of the surviving hosts. The list of groups comes from the survivor with the best catalog,
- * and each group comes from its best surviving replica. As for a node, that replica's votes are treated as chosen.
+ * Reads the data directories of the hosts that have survived the loss of a majority. Each group, including the catalog
+ * that lists the groups, is taken from its best surviving replica, as defined by {@code LogExtent.isBetterThan}. The
+ * values that this replica voted for are treated as chosen; {@link SurvivorSource} gives the reason.
  */
 final class HostSurvivors implements HostSource {
 
@@ -106,7 +107,8 @@ final class HostSurvivors implements HostSource {
     private Group recover(GroupEntry entry) throws IOException {
         List<Replica> replicas = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        int current = 0; // The number of replicas that the best catalog lists.
+        // The number of surviving replicas that the selected catalog lists.
+        int current = 0;
         for (Host host : hosts) {
             int id = host.source().node();
             // A host that missed a move still has its old replica, which is better than none.

@@ -158,7 +158,8 @@ final class LogCopy {
             }
             probe.expect(any, "the backups in " + directory.place());
             FileCheck progress = directory.checkProgress(null);
-            // The progress record may contain the cluster's instance id even if the backup does not.
+            // The directory's progress record (see BackupProgress) may contain the cluster's instance id even if the
+            // backup does not.
             if (progress != null && progress.isIntact()) {
                 probe.learnInstance(progress.requireHeader().instanceId());
             }
@@ -255,8 +256,8 @@ final class LogCopy {
             return;
         }
         long last = directory.lastSlot();
-        // There is no gap if an earlier file has the slot. It was being copied again only to start a new file after a
-        // backup.
+        // There is no gap if an earlier log file already has the slot. The slot was requested a second time only
+        // because a new log file starts right after each backup.
         if (last >= next) {
             continueAt(last + 1);
             return;

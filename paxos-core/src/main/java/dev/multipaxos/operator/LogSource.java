@@ -104,8 +104,8 @@ final class LogSource {
             barrier = null;
             try {
                 long slot = Waits.await(pending);
-                // If a cluster has no instance id, only this check can reveal that the member belongs to the wrong
-                // cluster.
+                // A log never shrinks, so a log that is shorter than the copy belongs to another cluster. If the
+                // cluster has no instance id, no other check can reveal this.
                 if (slot < copiedAtBarrier) {
                     throw new IOException(
                             from + " belongs to another cluster: a quorum confirms that its log ends at slot " + slot

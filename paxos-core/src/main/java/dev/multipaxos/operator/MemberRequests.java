@@ -276,8 +276,9 @@ record MemberRequests(
     }
 
     /**
-     * Rewords a timeout, and the handshake refusals that mean that the process cannot serve this kind of request. A
-     * refusal has no code, so it is recognized by its text, which released versions can no longer change.
+     * Gives a clearer message to two kinds of failure: a timeout, and a refused handshake that shows that the process
+     * cannot serve this kind of request. A refusal carries no error code, so it is recognized by its text. That is
+     * reliable, because the text that released versions send cannot change.
      */
     private Throwable explain(String member, Throwable failure) {
         String why = String.valueOf(failure.getMessage());

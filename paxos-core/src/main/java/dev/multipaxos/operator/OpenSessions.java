@@ -16,10 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks the sessions that are still open at the end of a restored history. These sessions cannot simply be omitted
- * from the history. Commands of an unknown session have no effect, so the commands of an omitted session would be lost.
- * Instead, commands that close the sessions are appended to the restored log. Closing a session also notifies the state
- * machine.
+ * Finds the sessions that are still open at the end of a restored log, so that {@link Restoration#withoutSessions} can
+ * end them. The restore cannot simply omit these sessions: commands of an unknown session have no effect, so the
+ * commands of an omitted session would be lost when the log is replayed. Instead, commands that close the sessions are
+ * appended to the restored log. Closing a session also notifies the state machine.
  */
 final class OpenSessions implements RestoreSource.Visitor {
     /** The maximum number of sessions that one slot closes. */

@@ -119,13 +119,14 @@ public final class Operator implements AutoCloseable {
 
     /**
      * Returns an operator for one group of a host cluster. This method sends no request. The methods of the result take
-     * the addresses of hosts. Those that take a list find the group's hosts themselves, and throw {@link
-     * PaxosException.NotHere} if the group does not exist. The requests for all groups share one connection per host.
+     * the addresses of hosts. The methods that take a list of addresses find the group's hosts themselves, and throw
+     * {@link PaxosException.NotHere} if the group does not exist. The requests for all groups share one connection per
+     * host.
      *
      * <p>The results contain member ids. A member id is the id of the host, plus a multiple of 10,000 if the replica
-     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id.
-     * For ten minutes after a transfer, the hosts neither rebalance the group's leadership nor return it to a preferred
-     * leader.
+     * was added after the group was created; {@link #hostOf} converts a member id to a host id. A new leader can be
+     * specified by either id. For ten minutes after a transfer, the hosts neither rebalance the group's leadership nor
+     * return it to a preferred leader.
      *
      * @param name the group's name
      * @return an operator that shares this operator's transport, so closing either operator closes both
@@ -194,7 +195,8 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Requests the status of a host. The status names groups only if the client may operate every group.
+     * Requests the status of a host. The status includes the names of groups only if the client has the permission to
+     * operate every group.
      *
      * @param host the host's address, as {@code host:port}
      * @return the status. The future fails with {@link PaxosException.Unavailable} if the host does not respond or

@@ -148,7 +148,7 @@ public final class PlacementChanges {
 
     /**
      * {@return the address of a responding host that knows the catalog's leader} The host {@code avoided} is tried
-     * last, because the change may retire that host, which then stops.
+     * last, because the change may retire that host, and a retired host stops.
      */
     private String selectHost(ClusterSurvey survey, int avoided) throws IOException {
         List<ClusterSurvey.Entry> hosts = survey.members().stream()

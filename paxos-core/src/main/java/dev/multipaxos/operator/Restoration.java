@@ -41,7 +41,7 @@ public final class Restoration implements AutoCloseable {
     private static final String NEEDS_SELECTION =
             "each group has its own slots: select one group (--group), or specify a time instead of a slot";
 
-    /** Plans the restore of a single group of hosts. */
+    /** Plans the restore of a single group of a host cluster. */
     private interface Selector {
         HostRestore select(String name) throws IOException;
     }

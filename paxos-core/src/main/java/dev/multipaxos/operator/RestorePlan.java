@@ -14,7 +14,8 @@ import java.util.List;
 interface RestorePlan extends Closeable {
 
     /**
-     * The bootstrap configuration of a new member, without the origin.
+     * Describes the new member whose storage is written. {@code config} is the member's bootstrap configuration, except
+     * for the {@linkplain BootstrapConfig.Origin origin}, which identifies the restored data.
      *
      * @param founding the name that the operator has given to the new cluster
      */
@@ -28,7 +29,7 @@ interface RestorePlan extends Closeable {
             return record;
         }
 
-        /** {@return a hash of the cluster's name and a further text} */
+        /** {@return a hash of the new cluster's name followed by {@code more}} */
         long id(String more) {
             return hash(founding + more);
         }

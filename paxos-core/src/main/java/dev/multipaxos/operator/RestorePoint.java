@@ -25,7 +25,7 @@ final class RestorePoint implements RestoreSource.Visitor {
         return snapshotSlot <= upToSlot && snapshotMillis <= upToMillis;
     }
 
-    /** Continues the search after a snapshot. */
+    /** Starts from a snapshot, so that only the slots after the snapshot need to be visited. */
     void startAfter(long snapshotSlot, long snapshotMillis) {
         slot = snapshotSlot;
         timeMillis = snapshotMillis;
@@ -52,7 +52,7 @@ final class RestorePoint implements RestoreSource.Visitor {
         return timeMillis;
     }
 
-    /** {@return whether the search ended at the requested slot or time, and not at the end of the log} */
+    /** {@return whether the requested slot or time was reached before the log ended} */
     boolean isReached() {
         return isReached;
     }

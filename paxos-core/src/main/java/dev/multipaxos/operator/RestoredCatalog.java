@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
  * group keeps its hosts. Otherwise the replicas are spread over the zones, and then evenly over the hosts.
  *
  * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get numbers that the
- * old cluster had not used, so that their stores do not get the names of old stores.
+ * old cluster had not used. A state machine's own store (its database) is named after such a number, and must not get
+ * the name of a store that the old cluster left behind.
  */
 final class RestoredCatalog {
     private final SnapshotPart.Header old;

@@ -25,7 +25,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore source that reads the data directory of the member that was selected as the best survivor. The values that
+ * A restore source that reads the data directory of a member that has survived the loss of a majority. The values that
  * the member voted for are treated as chosen, up to the first slot without a vote. The reason is that a majority may
  * have voted for the same values, in which case a client may already have received an acknowledgment.
  */
