@@ -89,7 +89,7 @@ public final class Batcher {
         this.clock = clock;
     }
 
-    /** Receives the ids of the open sessions. */
+    /** Receives the ids of the open sessions, which the {@link LogClock} has requested in order to renew them. */
     public void onOpenSessions(List<Long> ids) {
         clock.onOpenSessions(ids);
     }
@@ -191,8 +191,8 @@ public final class Batcher {
     }
 
     /**
-     * Proposes separate batches of keep-alives for all sessions, so that no session expires while log time catches up
-     * with the clock.
+     * Proposes separate batches of keep-alives for all sessions. Log time (the time given by the batches' timestamps)
+     * advances in large steps when it catches up with the wall clock, and would otherwise expire the sessions.
      */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();
@@ -313,8 +313,8 @@ public final class Batcher {
 
     /**
      * Makes a batch that is not full wait while this many slots are in flight; 0 holds all such batches. A host lowers
-     * the limit while other groups keep the disk and network busy, because proposing earlier would only make batches
-     * smaller.
+     * the limit while other groups keep the disk and network busy. Under such a load, proposing earlier gains nothing
+     * and only makes the batches smaller.
      */
     public void limitSlotsInFlight(int most) {
         slotsInFlightMax = most;

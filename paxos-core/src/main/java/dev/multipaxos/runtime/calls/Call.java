@@ -34,7 +34,8 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
     private @Nullable Measure measure; // null if the call is not measured
 
     /**
-     * Creates a call that has already been counted against its budget.
+     * Creates a call that has already been counted against its budget, which limits the number and size of pending
+     * calls.
      *
      * @param requestBudget that budget
      * @param bytes the size that was counted

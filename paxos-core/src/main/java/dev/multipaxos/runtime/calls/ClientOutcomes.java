@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends command results to clients. For each connection, all results since the last flush are combined into one frame.
- * Once a session's first command has arrived on a connection, the session's results are routed to that connection. It
- * does no harm if no client is waiting for a result.
+ * Once a session's first command has arrived on a connection, the session's results are routed to that connection. This
+ * class does not track which commands the client is waiting for, because sending a result that the client does not
+ * expect is harmless.
  *
  * <p>Owned by the apply thread.
  */
@@ -29,10 +30,13 @@ public final class ClientOutcomes {
     /** The maximum number of bytes that a result takes up in a frame, not counting the result's payload. */
     static final int RESULT_OVERHEAD_BYTES = 64;
 
-    /** The maximum number of idle writers that are kept for reuse. */
+    /** The maximum number of unused {@code ResultsWriter} buffers that are kept for reuse. */
     private static final int SPARES_MAX = 64;
 
-    /** A flush wakes the loop at its end, and after this many bytes so that the mailbox does not overflow. */
+    /**
+     * {@link #flush} queues frames in the event loop's mailbox, and wakes the loop when it has finished. It also wakes
+     * the loop each time it has queued this many bytes, so that the loop drains the mailbox before it overflows.
+     */
     private static final int WAKE_BYTES = 64 << 10;
 
     private final int gatheredBytesMax;
@@ -69,8 +73,9 @@ public final class ClientOutcomes {
     }
 
     /**
-     * Routes all later results of a session to a connection. For an {@code OPEN} command, which has no session yet,
-     * {@code session} is the number that identifies the command.
+     * Routes all later results of a session to a connection. An {@code OPEN} command creates a session, and so has no
+     * session id yet. For such a command, {@code session} is the random number that the client chose to identify the
+     * command.
      */
     void watch(long session, long connection) {
         Connection watcher = byId.computeIfAbsent(connection, Connection::new);

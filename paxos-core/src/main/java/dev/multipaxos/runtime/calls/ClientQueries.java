@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
  * until it completes.
  *
- * <p>Owned by the event loop. A query runs on the apply thread, or on a query thread if it has a view. A {@link
- * dev.multipaxos.service.RequestService} may respond later, from any thread.
+ * <p>Owned by the event loop. A query normally runs on the apply thread. If the state machine provides views (immutable
+ * images of its state), the query runs on a view, on a separate query thread. A
+ * {@link dev.multipaxos.service.RequestService} may respond later, from any thread.
  */
 final class ClientQueries {
 
@@ -140,7 +141,8 @@ final class ClientQueries {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        private volatile boolean hasView; // whether a feed request or the first evaluation on a view is running
+        // Whether a change feed request, or the query's first evaluation on a view, is running.
+        private volatile boolean hasView;
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
         private long reportedNanos; // when the query arrived or was last reported as running
@@ -161,7 +163,8 @@ final class ClientQueries {
 
         @Override
         public long deadlineNanos() {
-            // The first evaluation of a watch may take as long as any other query.
+            // A watch query normally ends after WATCH_NANOS, but its first evaluation on a view gets as much time as
+            // any other query.
             return hasView && known != 0 ? deadline + Math.max(0, deadlineNanos - WATCH_NANOS) : deadline;
         }
 
@@ -255,8 +258,8 @@ final class ClientQueries {
         }
 
         /**
-         * Passes the query to a query thread. If the query belongs to a watch, the watch is registered at the slot at
-         * which the view is opened. It therefore notices changes that happen while the query runs.
+         * Passes the query to a query thread. A watch query is registered at the slot at which the view is opened, so
+         * that the watch notices changes that happen while the query runs.
          */
         private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
             if (isEvaluating) {

@@ -123,7 +123,10 @@ public final class ClientService {
         discovery = by;
     }
 
-    /** Sets the change feed, which receives a request and its deadline. Must be called before the first frame. */
+    /**
+     * Sets the handler for change feed requests. The handler receives a request and its deadline. Must be called before
+     * the first frame.
+     */
     public void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed) {
         queries.setFeed(feed);
     }
@@ -207,8 +210,8 @@ public final class ClientService {
     }
 
     /**
-     * Withdraws a change that the authorizer has denied. An earlier request for the same change may have been
-     * permitted, so the change may already be in the log.
+     * Withdraws a change that the authorizer has denied. Simply reporting the denial would not be enough: an earlier
+     * request for the same change may have been permitted, so the change may already be in the log.
      */
     private static ChangeStatus withdraw(MembershipHandler by, ChangeRequest changeRequest, String refusal) {
         ChangeStatus said = by.change(changeRequest.asWithdrawn());

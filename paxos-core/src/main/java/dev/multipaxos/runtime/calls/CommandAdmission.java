@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Calls {@link AdmittingStateMachine#admit} for encoded commands, on the thread of {@link CommandCheck}.
+ * Calls {@link AdmittingStateMachine#admit} for encoded commands, so that the leader's state machine can refuse or
+ * rewrite a command before it enters the log. Runs on the thread of {@link CommandCheck}.
  *
  * @param <C> the command type
  */
 public final class CommandAdmission<C> {
     private static final Logger LOG = NodeLog.of(CommandAdmission.class);
 
-    /** The payload to log, or the reason for a refusal. */
+    /** The payload to put in the log, or the reason for a refusal. */
     record Decision(Bytes payload, @Nullable String refusal) {}
 
     private final @Nullable AdmittingStateMachine<C, ?> machine;
@@ -57,12 +58,16 @@ public final class CommandAdmission<C> {
         return machine != null;
     }
 
-    /** {@return a validator for a client's frame, which admits the commands that pass {@code first}} */
+    /**
+     * {@return a validator for a client's frame; it calls {@code admit} for each command that {@code first} accepts}
+     */
     BatchSplitter.CommandValidator forClient(String name, BatchSplitter.CommandValidator first) {
         return isEnabled() ? new Validator(new Sender(0, name), first) : first;
     }
 
-    /** {@return a validator for a forwarded frame, which admits the commands that pass {@code first}} */
+    /**
+     * {@return a validator for a forwarded frame; it calls {@code admit} for each command that {@code first} accepts}
+     */
     BatchSplitter.CommandValidator forMember(int member, BatchSplitter.CommandValidator first) {
         return isEnabled() ? new Validator(sender(member), first) : first;
     }

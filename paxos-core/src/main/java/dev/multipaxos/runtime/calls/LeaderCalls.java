@@ -164,7 +164,7 @@ public final class LeaderCalls {
         pending.clear();
     }
 
-    /** Reports that this node's own service has redirected a request. */
+    /** Reports that this node's own {@code RequestService} has declined a request and redirected it to the leader. */
     private record Redirected(int self, long id) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {

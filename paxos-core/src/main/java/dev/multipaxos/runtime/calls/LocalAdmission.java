@@ -4,7 +4,10 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the leader's own commands through {@link CommandAdmission} to the batcher. Owned by the event loop. */
+/**
+ * Lets the state machine refuse or rewrite the commands that are proposed on the leader itself
+ * ({@link CommandAdmission}), and passes the admitted commands to the batcher. Owned by the event loop.
+ */
 public final class LocalAdmission {
     private final CommandAdmission<?> admission;
     private final CommandCheck check;

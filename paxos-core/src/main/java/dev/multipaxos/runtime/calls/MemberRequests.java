@@ -28,7 +28,7 @@ public final class MemberRequests {
 
     /** The connections to the other members. */
     public interface Peers {
-        /** {@return whether a member has announced feature level 8} */
+        /** {@return whether a member's library supports these requests, which need feature level 8} */
         boolean supportsRequests(int node);
 
         /** Sends a message, and returns false if it was dropped immediately. */

@@ -53,16 +53,21 @@ public final class PendingProposals {
     private int openings; // the number of OPEN commands sent to the current leader
     private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
     private final long begun;
-    private long term; // the token of the term in which this node leads; 0 if it does not lead
-    private long firstDeferred; // the lowest sequence number that reached the log before its predecessor; 0 if none
-    private long resentFrom; // the floor at which deferred commands were last resent
+    // The fencing token that identifies this node's current term as leader; 0 if it does not lead.
+    private long term;
+    // A command is deferred (not executed) if it reaches the log before the previous command of its session. This is
+    // the lowest sequence number of a deferred command; 0 if there is none.
+    private long firstDeferred;
+    // The session's floor (the lowest sequence number whose result is kept) when deferred commands were last resent.
+    private long resentFrom;
     private boolean lapses; // an idle session is abandoned instead of kept alive
 
     /**
      * Creates an instance without an open session.
      *
      * @param session this node's session, which is not open yet
-     * @param nonces supplies random numbers that identify the result of an {@code OPEN}
+     * @param nonces supplies the random numbers by which this node recognizes the result of its {@code OPEN} command,
+     *     which opens the session
      * @param retryNanos how long to wait before resending a command
      * @param rules the rules of the session table
      */
@@ -197,7 +202,10 @@ public final class PendingProposals {
         }
     }
 
-    /** Fails the calls of earlier terms. The token is that of the current term, or 0 if this node does not lead. */
+    /**
+     * Fails the calls that were restricted to an earlier term of this node's leadership. {@code token} identifies the
+     * current term, and is 0 if this node does not lead.
+     */
     public void termChanged(long token) {
         term = token;
         for (ProposeCall<?> waiting : unnumbered) {
@@ -247,9 +255,9 @@ public final class PendingProposals {
     }
 
     /**
-     * Resends the commands that are in flight. This is needed after this node has skipped slots, because the commands
-     * may have been executed in those slots without this node seeing the results. If a resent command was already
-     * executed, the session table returns the stored result.
+     * Resends the commands that are in flight. This is needed after this node has skipped slots by installing a
+     * snapshot, because the commands may have been executed in those slots without this node seeing the results. If a
+     * resent command was already executed, the session table returns the stored result.
      */
     public void sendAgain() {
         openings = 0;

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 /**
  * Obtains a read index for pending reads. The reads that arrive in one iteration (turn) of the event loop share one
  * request. If this node is the leader, the request goes to the local replica. Otherwise it goes to the leader or to a
- * quorum of members. Refused reads are retried with the leader until their deadline. Owned by the event loop.
+ * quorum of members. If the request is refused, the reads are retried with the leader until their deadline. Owned by
+ * the event loop.
  */
 public final class PendingReads {
 
@@ -156,8 +157,8 @@ public final class PendingReads {
     }
 
     /**
-     * Starts a quorum read. A leader performs an ordinary linearizable read instead, because confirming its leadership
-     * contacts just as many members.
+     * Starts a quorum read, which obtains the read index from a quorum of members instead of the leader. A leader
+     * performs an ordinary linearizable read instead, because confirming its leadership contacts just as many members.
      */
     private void askMembers(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
         if (driver.replica().isLeader() || !mayAskMembers.getAsBoolean()) {

@@ -25,7 +25,7 @@ public final class ProposalOutcomes {
         }
     }
 
-    /** Reports that a command reached the log before its predecessor, and must be resent. */
+    /** Reports that a command reached the log before the previous command of its session, and must be resent. */
     private record Deferred(long session, long sequence, long sentFloor) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {

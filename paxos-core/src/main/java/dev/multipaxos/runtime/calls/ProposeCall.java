@@ -32,13 +32,14 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         AWAY
     }
 
-    /** The reason for refusing a command whose term is over. */
+    /** The reason for refusing a command that was restricted to one leader's term, after that term has ended. */
     public static final String TERM_ENDED = "the leader term in which it was proposed has ended";
 
     private final Bytes payload;
     private final Codec<R> answers;
     private final @Nullable Bookmark bookmark;
-    private long term; // the token of the only term in which the command may be submitted; 0 for any term
+    // Identifies the only leader term in which the command may be submitted; 0 for any term.
+    private long term;
     private long session;
     private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
@@ -48,7 +49,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
      */
     private int submissions;
     /**
-     * The id of the {@code Forward} that carries the command; 0 if the command is not in flight or was not forwarded.
+     * The id of the {@code Forward} message that carries the command to the leader; 0 if the command is not in flight
+     * or was not forwarded.
      */
     private long forward;
 
@@ -65,7 +67,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Creates a call with a bookmark. The bookmark is advanced to the command's slot before the result is delivered.
+     * Creates a call with a bookmark, which records the last slot that the caller has seen. The bookmark is advanced to
+     * the command's slot before the result is delivered.
      */
     public ProposeCall(
             RequestBudget requestBudget,

@@ -40,7 +40,10 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         this.execution = (at, mayAnswer) -> runNow(query, at, mayAnswer);
     }
 
-    /** Creates a read that opens a view on the apply thread, and runs on a query thread. */
+    /**
+     * Creates a read that opens a view (an immutable image of the state) on the apply thread, and then queries the view
+     * on a separate thread.
+     */
     public ReadCall(
             RequestBudget requestBudget,
             Freshness freshness,
@@ -78,7 +81,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         return isOver() || execution.test(at, mayAnswer);
     }
 
-    /** An exception from the query fails the call. Only a failure of the store stops the node. */
+    /** An exception from the query fails the call. Only a failure of the state machine's own store stops the node. */
     private boolean runNow(
             Function<StateMachine.Context, T> query, StateMachine.Context at, BooleanSupplier mayAnswer) {
         T found;

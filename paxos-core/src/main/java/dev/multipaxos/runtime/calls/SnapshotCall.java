@@ -21,7 +21,8 @@ public final class SnapshotCall extends Call<Long> {
 
     /**
      * {@return whether to delete the part of the log that is encrypted with old keys} Normally that part is kept as a
-     * fallback until {@code restore} has succeeded once. If this method returns true, it is deleted even before then.
+     * fallback until the state machine has been restored from a snapshot once. If this method returns true, it is
+     * deleted even before then.
      */
     public boolean finishesKeyRotation() {
         return finishesKeyRotation;

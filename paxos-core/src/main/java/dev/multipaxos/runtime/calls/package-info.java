@@ -6,8 +6,8 @@
  * <p>Callers must follow two rules:
  *
  * <ul>
- * <li>A call must be counted against the {@code RequestBudget} before it is added. Its share of the budget is released
- *     when its result is delivered.
+ * <li>A call must be counted against the {@code RequestBudget}, which limits the pending calls, before the call is
+ * passed to the event loop. Its share of the budget is released when its result is delivered.
  * <li>Code that removes a call from a table of pending calls must complete that call exactly once.
  * </ul>
  */

@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** A checkpoint that the state machine has created. Used by one thread at a time. */
+/**
+ * A checkpoint that the state machine has created: a directory with the files of its storage engine. Used by one thread
+ * at a time.
+ */
 public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
     static final String PREFIX = "outgoing-";
 
@@ -52,8 +55,8 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
     }
 
     /**
-     * Hashes the files and then lets the engine verify them. Verification comes last, so that it also shows that the
-     * files were intact when they were hashed.
+     * Hashes the files and then lets the storage engine verify them. Verification comes last, so that it also shows
+     * that the files were intact when they were hashed.
      */
     private CheckpointManifest scan(List<Integer> checksums, BooleanSupplier isAbandoned) throws IOException {
         List<Item> items = new ArrayList<>();

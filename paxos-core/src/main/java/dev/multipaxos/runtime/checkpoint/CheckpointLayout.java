@@ -10,11 +10,11 @@ import java.util.HexFormat;
 import java.util.Objects;
 import org.slf4j.Logger;
 
-/** The paths of one outgoing or incoming checkpoint. */
+/** The paths of one outgoing or incoming checkpoint (a snapshot that consists of a storage engine's files). */
 record CheckpointLayout(Path root) {
     private static final Logger LOG = NodeLog.of(CheckpointLayout.class);
 
-    /** {@return the file with the start of the snapshot, up to the end of the manifest} */
+    /** {@return the file with the start of the snapshot, up to the end of the manifest, which lists the files} */
     Path head() {
         return root.resolve("head");
     }
@@ -34,7 +34,10 @@ record CheckpointLayout(Path root) {
         return file(item);
     }
 
-    /** {@return the path of an incomplete download} Only these files are written; the others may be hard links. */
+    /**
+     * {@return the path of an incomplete download} Only such files are ever written to, because a complete file may be
+     * a hard link to a file of the store.
+     */
     Path partial(Item item) {
         return root.resolve("partial-" + HexFormat.of().formatHex(item.sha256().toArray()));
     }

@@ -16,9 +16,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of a {@link CheckpointStateMachine}. The state machine recovers from its own store, so a checkpoint
- * exists only for other members and backups. It pins files that the engine would delete, and is therefore deleted soon
- * after its last use. Snapshot files, such as that of a restored backup, are still served from the node's storage.
+ * Holds the snapshots of a {@link CheckpointStateMachine}. Such a snapshot, called a checkpoint, is a directory of hard
+ * links to the files of the state machine's storage engine. The state machine recovers from its own store, so a
+ * checkpoint exists only for other members and backups. The links keep files on the disk that the engine would
+ * otherwise delete, so a checkpoint is deleted soon after its last use. Ordinary snapshot files, such as that of a
+ * restored backup, are still served from the node's storage.
  *
  * <p>Thread-safe. Files are deleted on the transfer thread, and never under the lock, which the event loop also takes.
  */

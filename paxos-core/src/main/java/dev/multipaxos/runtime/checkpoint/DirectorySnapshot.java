@@ -26,7 +26,7 @@ final class DirectorySnapshot {
     private final long trailerStart;
     private volatile boolean isDamaged;
 
-    /** Creates the snapshot. {@code checksums} has the CRC-32C of each file of the manifest. */
+    /** Creates the snapshot. {@code checksums} has the CRC-32C of each file that the checkpoint's manifest lists. */
     DirectorySnapshot(
             int group, long slot, CheckpointLayout layout, CheckpointManifest manifest, List<Integer> checksums)
             throws IOException {

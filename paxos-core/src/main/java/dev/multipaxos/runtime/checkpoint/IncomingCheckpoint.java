@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Writes an incoming snapshot directly into the files of a checkpoint. Its {@link #position} skips the data that this
- * member already has, so that data is never requested. The files survive {@link #close} and a restart, for the next
- * attempt. Owned by the transfer thread.
+ * Writes an incoming snapshot directly into the files of a checkpoint (a directory of a storage engine's files). The
+ * snapshot consists of a head, the contents of the files, and a trailer. The head ends with the manifest, which lists
+ * the files. {@link #position} skips the data that this member already has, so that data is never requested. The files
+ * survive {@link #close} and a restart, for the next attempt. Owned by the transfer thread.
  */
 public final class IncomingCheckpoint implements SnapshotStore.Writer {
     private static final Logger LOG = NodeLog.of(IncomingCheckpoint.class);
@@ -64,7 +65,10 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         return start + (file == null ? 0 : file.position());
     }
 
-    /** {@return the end of the range that can be requested now} The range is empty during local work. */
+    /**
+     * {@return the end of the range that can be requested now} The range is empty while a local file is being examined
+     * for reuse.
+     */
     public long wantedUpTo() {
         return file == null ? id.bytes() : hasLocalWork() ? position() : start + file.bytes();
     }
@@ -74,7 +78,10 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         return file != null && file.state() != State.FETCHING;
     }
 
-    /** Compares a few megabytes of local data. The steps are small, because other transfers share the thread. */
+    /**
+     * Hashes a few megabytes of a local file, to find out whether the file can be reused. The steps are small, because
+     * other transfers share the thread.
+     */
     public void readLocal() {
         try {
             Objects.requireNonNull(file).readLocal();
@@ -92,7 +99,8 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
             if (manifest == null) {
                 writeHead(source, offset, length);
             } else if (file == null) {
-                start += length; // The trailer is a constant.
+                // The trailer is a constant, so it need not be stored.
+                start += length;
             } else if (!hasLocalWork()) {
                 file.write(source, offset, length);
                 advance();

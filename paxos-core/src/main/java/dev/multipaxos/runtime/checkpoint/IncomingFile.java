@@ -13,13 +13,14 @@ import java.util.Iterator;
 import org.slf4j.Logger;
 
 /**
- * Obtains one file of an incoming checkpoint. It first tries the result of an earlier transfer and the store's own
- * files, then resumes or starts a download. Owned by the transfer thread.
+ * Obtains one file of an incoming checkpoint. This class first looks for a local file with the same content, among the
+ * files of an earlier transfer and those of the state machine's store. If there is none, it resumes or starts a
+ * download. Owned by the transfer thread.
  */
 final class IncomingFile {
     private static final Logger LOG = NodeLog.of(IncomingFile.class);
 
-    /** A download is fsynced in steps of this size, because one large fsync would delay those of the journal. */
+    /** A download is fsynced in steps of this size, because one large fsync would delay the journal's fsyncs. */
     private static final long SYNC_BYTES = 8 << 20;
 
     /** The progress of a file. */
@@ -75,7 +76,7 @@ final class IncomingFile {
 
     /**
      * Tries the next local file that may have the wanted content, or downloads the file if none is left. A local file
-     * is linked before it is hashed, so that its data remains even if the storage engine deletes the original.
+     * is hard-linked before it is hashed, so that its data remains even if the storage engine deletes the original.
      */
     private void tryNextSource() throws IOException {
         digest = new ContentDigest();

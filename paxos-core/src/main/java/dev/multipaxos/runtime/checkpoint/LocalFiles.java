@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The store's immutable files that an incoming checkpoint may reuse. Owned by the transfer thread. */
+/**
+ * The immutable files of the state machine's store. An incoming checkpoint may reuse them instead of downloading
+ * identical files. Owned by the transfer thread.
+ */
 final class LocalFiles {
     private final Map<Long, List<Path>> bySize = new HashMap<>();
 

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start of an incoming snapshot, up to the end of its manifest.
+ * The start of an incoming snapshot, up to the end of its manifest (the list of the checkpoint's files).
  *
  * @param bytes the size of that part
  */

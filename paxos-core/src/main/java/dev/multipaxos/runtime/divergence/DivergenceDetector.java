@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects replica divergence by comparing the members' digests ({@code docs/decisions/0043-copies-that-differ.md}). A
- * member stops only if its digest differs from the digest of a majority. Each member decides for itself whether to
- * stop. When it sees that another member has diverged, it only reports the divergence. Owned by the event loop.
+ * Detects replica divergence by comparing the members' digests, which are hashes of their results and state
+ * ({@code docs/decisions/0043-copies-that-differ.md}). A member stops only if its digest differs from the digest of a
+ * majority. Each member decides for itself whether to stop. When it sees that another member has diverged, it only
+ * reports the divergence. Owned by the event loop.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);

@@ -47,16 +47,20 @@ public interface Environment {
      */
     JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop);
 
-    /** {@return the threads that run queries on views} */
+    /** {@return the threads that run queries on views (immutable images of the state)} */
     Executor queryThreads();
 
     /**
-     * {@return the life cycle that closes the member's state machine; null if the state machine cannot have a store}
+     * {@return the object that closes the member's state machine; null if the state machine cannot have a store of its
+     * own}
      */
     @Nullable
     StoreLifecycle storeLifecycle();
 
-    /** {@return the clock that stamps the member's proposals} The arguments are passed to its constructor. */
+    /**
+     * {@return the clock that stamps the member's proposals} The constructor of {@link LogClock} describes the
+     * arguments.
+     */
     LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions);
 
     /** {@return the fingerprint of the code that the process runs} */

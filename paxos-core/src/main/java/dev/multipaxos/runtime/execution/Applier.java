@@ -72,7 +72,8 @@ public final class Applier implements Job {
         @Override
         public void run(Applier apply) {
             if (apply.snapshots.execution().hasCheckpoints()) {
-                apply.afterFlush(() -> apply.onCapture(writer, above)); // The checkpoint then has little left to flush.
+                // Creating a checkpoint flushes the store and blocks commands, so flush most of the data beforehand.
+                apply.afterFlush(() -> apply.onCapture(writer, above));
             } else {
                 apply.onCapture(writer, above);
             }
@@ -308,7 +309,7 @@ public final class Applier implements Job {
         return snapshots.execution().isWitness();
     }
 
-    /** Sets the slot of the initial snapshot. Must be called before the thread starts. */
+    /** Sets the slot of the snapshot that the node has at startup. Must be called before the thread starts. */
     public void begin(long snapshot) {
         keptUpTo = snapshot;
     }

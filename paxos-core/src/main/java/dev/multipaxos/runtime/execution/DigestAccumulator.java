@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 
 /**
  * Computes digests of the state machine's results and state for each interval of the log, so that members can detect
- * divergence ({@code docs/decisions/0043-copies-that-differ.md}). Interval boundaries follow from log time, and so are
- * the same on every member.
+ * divergence ({@code docs/decisions/0043-copies-that-differ.md}). The boundaries of the intervals follow from log time
+ * (the timestamps of the batches), and so are the same on every member.
  *
  * <p>Owned by the apply thread.
  */

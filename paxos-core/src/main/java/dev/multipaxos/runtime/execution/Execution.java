@@ -37,9 +37,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes chosen values by updating log time, the sessions and the state machine, in this order ({@code
- * docs/internals/protocol.md} §10). An instance is used first by the journal replay and then by the apply thread, never
- * by both at once.
+ * Executes chosen values by updating log time (the time given by the batches' timestamps), the sessions and the state
+ * machine, in this order ({@code docs/internals/protocol.md} §10). An instance is used first by the journal replay and
+ * then by the apply thread, never by both at once.
  *
  * <p>The interrupt flag is cleared after each call into the application, because Java closes a file channel when an
  * interrupted thread reads or writes it.
@@ -139,7 +139,10 @@ public final class Execution<C, R> implements SlotExecution {
         return service != null;
     }
 
-    /** Runs queries on the views of a {@link ViewStateMachine}. Must be called before the apply thread starts. */
+    /**
+     * Makes queries run on the views (immutable images of the state) of a {@link ViewStateMachine}. Must be called
+     * before the apply thread starts.
+     */
     public void enableViews(QueryRunner by) {
         queryRunner = by;
     }
@@ -216,8 +219,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return the given session entries, plus any entries for the levels, the identity and the membership that the
-     * store does not hold yet}
+     * {@return the given session entries, plus any entries for the feature levels, the cluster's identity and the
+     * membership that the store does not hold yet}
      */
     private List<DurableStateMachine.Entry> entries(long slot, List<DurableStateMachine.Entry> ofSessions) {
         boolean levelsChanged = !levels.areStored();
@@ -292,7 +295,8 @@ public final class Execution<C, R> implements SlotExecution {
                     case EXECUTE -> {
                         if (levels.now().level() >= FeatureLevels.ORDER.level()
                                 && sessions.awaitsPredecessor(command.session(), command.sequence())) {
-                            // Clients of all versions resend a command after this status.
+                            // The previous command of the session must be executed first. Clients of all versions
+                            // resend a command after this status.
                             resultSink.ended(command, Status.UNKNOWN, Bytes.EMPTY);
                             return;
                         }
@@ -364,8 +368,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Returns the topic, which determines the watched queries that must run again. Returns null if the state machine
-     * throws. A null topic only causes extra queries to run, so the exception does not stop the node.
+     * Returns the topic that the state machine assigns to a command or query. After a command, the watched queries with
+     * the same topic run again. Returns null if the state machine throws. A null topic only causes extra queries to
+     * run, so the exception does not stop the node.
      */
     private @Nullable String topic(C commandOrQuery) {
         try {
@@ -425,7 +430,8 @@ public final class Execution<C, R> implements SlotExecution {
 
     private Snapshot snapshot(long slot) {
         Snapshot snapshot = stateMachine.snapshot();
-        // The store must have made this slot durable: the journal will be trimmed, and a restart deletes checkpoints.
+        // The journal will be trimmed up to this slot, and a restart deletes the checkpoint. After a restart, only the
+        // state machine's own store has the slot, so the store must have made it durable.
         if (snapshot instanceof CapturedCheckpoint checkpoint
                 && durable instanceof CheckpointStateMachine
                 && durableSlot() < slot) {
@@ -554,7 +560,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Offers a client's query to the service, and runs it like {@link #query} if the service does not accept it.
+     * Offers a client's query to the {@link RequestService}, and runs it like {@link #query} if the service does not
+     * accept it.
      *
      * @return the result; null if the service responds through {@code requester} instead
      */

@@ -24,7 +24,10 @@ public final class StateIdentity {
     private @Nullable StoreBinding stored;
     private final GroupMetadata metadata;
 
-    /** The metadata is stored in the same entry as the identity, because earlier versions reject unknown entries. */
+    /**
+     * Creates the tracker. The group's metadata is stored in the same entry of the store as the binding, because
+     * earlier library versions reject a store that has unknown entries.
+     */
     StateIdentity(GroupMetadata metadata) {
         this.metadata = metadata;
     }

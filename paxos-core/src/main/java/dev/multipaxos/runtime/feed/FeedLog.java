@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads executed commands from this member's own log: from memory if possible, and otherwise from the journal. Called
- * on the event loop.
+ * Reads executed commands from this member's own log: from memory if possible, and otherwise from the journal. The
+ * change feed returns these commands to its consumers in pages. Called on the event loop.
  *
  * @param pageBytes the size at which a page ends; a page always has room for one command
  */
@@ -39,7 +39,9 @@ public record FeedLog(
     /** Reads a page. The receiver is called on the event loop or on the thread that reads the journal. */
     void read(long from, int index, Consumer<FeedResponse> receiver) {
         long executed = Math.min(apply.finishedUpTo(), replica.chosenUpTo());
-        if (apply.isWitness()) { // A witness computes no results, so its sessions can differ from the real ones.
+        // A witness cannot tell which commands were executed: it computes no results, so its session table can differ
+        // from that of the other members.
+        if (apply.isWitness()) {
             receiver.accept(MISSING);
         } else if (from > executed) {
             receiver.accept(LATER);
@@ -95,7 +97,10 @@ public record FeedLog(
         return FeedResponse.page(commands, from + values.size(), 0);
     }
 
-    /** {@return whether a command was skipped} Must be called for every command, in log order. */
+    /**
+     * {@return whether a command is in the log but was not executed, such as a retry} Must be called for every command,
+     * in log order.
+     */
     private static boolean takeSkipped(ArrayDeque<StoredMetadata.Skipped> skipped, long slot, int index) {
         StoredMetadata.Skipped next = skipped.peek();
         if (next == null || next.slot() != slot || next.first() > index) {

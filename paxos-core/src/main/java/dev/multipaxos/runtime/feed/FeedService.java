@@ -28,8 +28,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Serves the requests of the change feed (decision 71). A member that has installed a snapshot lacks the log before it,
- * so it fetches such pages from the other members. Owned by the event loop, except for {@link #serve}.
+ * Serves the requests of the change feed, through which consumers read the executed commands page by page
+ * ({@code docs/decisions/0071}). A member that has installed a snapshot lacks the log before that snapshot, so it
+ * fetches those pages from the other members. Owned by the event loop, except for {@link #serve}.
  */
 public final class FeedService {
     /** The collaborators of this class. */

@@ -62,7 +62,7 @@ final class AdminService implements AdminHandler {
     private static final int SLOTS_MAX = 8_192;
     /**
      * The maximum frame size is divided by this number to get the byte limit for one response to a request for the log.
-     * The limit applies once to the values, and once to their headers.
+     * The values may use that many bytes, and their headers may use as many again.
      */
     private static final int SHARE = 4;
 
@@ -172,7 +172,8 @@ final class AdminService implements AdminHandler {
     }
 
     private Operated snapshotPending(Operate asked) {
-        long progress = parts.snapshots().writes() + 1; // members of earlier versions send 0
+        // Add 1, because 0 means that a member runs an earlier version, which reports no progress.
+        long progress = parts.snapshots().writes() + 1;
         return new Operated(
                 asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));
     }

@@ -231,9 +231,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
             throw refused;
         }
-        // Record the refusal durably. Peers recognize a stale copy of a data directory by the fact that it holds too
-        // little data. The directory grows with each start, so without this record the peers would eventually accept
-        // the stale copy.
+        // Record the refusal durably. Peers recognize a stale copy of a data directory because it holds less data than
+        // they have seen in the original. The directory grows with each start, so without this record the peers would
+        // eventually accept the stale copy.
         parts.storage().refuse(refused);
     }
 

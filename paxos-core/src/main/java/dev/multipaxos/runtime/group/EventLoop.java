@@ -124,7 +124,7 @@ public final class EventLoop {
         this.reportedExecuted = parts.apply().executedUpTo();
     }
 
-    /** Keeps the member out of the protocol for as long as these checks require. */
+    /** Sets the checks that decide whether the member may take part in the protocol. */
     public void restrictBy(Participation checks) {
         participation = checks;
         frames.restrictBy(checks);

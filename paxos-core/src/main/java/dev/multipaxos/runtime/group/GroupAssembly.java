@@ -182,7 +182,7 @@ public final class GroupAssembly {
         boolean alwaysAlone = members.version() == 0 && members.isOnly(node);
         this.lease = new LeaseClock(
                 time,
-                // a node that has always been alone has granted no lease
+                // a node that has always been the only member has granted no lease
                 alwaysAlone ? 0 : settings.timing().lease().toNanos(),
                 alwaysAlone ? 0 : recoveredState.journalMetadata().leaseNanosMax());
 
@@ -436,8 +436,8 @@ public final class GroupAssembly {
     }
 
     /**
-     * Builds the address book. If a member has announced an address, that address is used. Otherwise the join
-     * configuration takes precedence over the bootstrap configuration.
+     * Builds the address book. If a member has announced an address, that address is used. Otherwise an address that
+     * this node learned when it joined takes precedence over the address in the bootstrap configuration.
      */
     private AddressBook addresses(RecoveredState recoveredState, MemberStart start, Register members) {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);

@@ -79,7 +79,8 @@ public final class GroupRuntime<C, R> {
     private final Environment environment;
     private final TimeSource time;
     private final GroupAssembly assembly;
-    // The path of a command reads the next five fields directly, because each further object would cost a cache miss.
+    // Proposing a command needs the next five fields. They are stored here, because reaching them through other objects
+    // would cost a cache miss for each object.
     private final Mailbox<EventDispatcher> mailbox;
     private final Codec<C> commands;
     private final Codec<R> answers;
@@ -127,7 +128,10 @@ public final class GroupRuntime<C, R> {
         return propose(command, deadline, bookmark, 0);
     }
 
-    /** Proposes a command only during the term with the given token, or under any leader if {@code term} is 0. */
+    /**
+     * Proposes a command that may be submitted only during one term of this member's leadership. {@code term} is the
+     * fencing token of that term, or 0 to allow any leader.
+     */
     CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark, long term) {
         long deadlineNanos = deadline(deadline);
         Bytes payload = commands.encode(command);
@@ -229,7 +233,10 @@ public final class GroupRuntime<C, R> {
         return enqueue(new LeaderCall<>(requestBudget, payload, settings.answers(), deadline(deadline)));
     }
 
-    /** Waits until all commands chosen so far are applied. The read has its own budget, so load cannot reject it. */
+    /**
+     * Waits until all commands chosen so far are applied. This read does not count against the limit on pending calls,
+     * so it is not rejected under load.
+     */
     CompletableFuture<Long> readBarrier() {
         RequestBudget own = new RequestBudget(1, 0);
         own.enter(1, 0);
@@ -434,7 +441,7 @@ public final class GroupRuntime<C, R> {
         Snapshots.View snapshot = assembly.snapshots().view();
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
-        long chosen = Math.max(view.chosenUpTo(), executed); // the view was published at the last tick, so it may lag
+        long chosen = Math.max(view.chosenUpTo(), executed); // the published state dates from the last tick
         AutomaticJoin join = assembly.automaticJoin();
         return NodeStatus.builder()
                 .node(settings.node())
@@ -522,8 +529,9 @@ public final class GroupRuntime<C, R> {
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
-        // If a snapshot or the store is ahead of the recorded chosen prefix, the next start cannot trust the older
-        // votes in the journal. The cursors need those votes.
+        // Record up to which slot the log is chosen. If a snapshot or the state machine's store were ahead of the
+        // recorded slot, the next start could not tell whether the votes in between hold the chosen values. The cursors
+        // of the change feed read their commands from those votes.
         if (hasCursors()
                 && Objects.requireNonNull(ending.get()).cause() == null
                 && !replica().isRebuilding()) {

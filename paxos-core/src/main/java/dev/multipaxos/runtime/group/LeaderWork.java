@@ -34,7 +34,7 @@ public final class LeaderWork<C, R> implements Watch {
         this.callDeadline = callDeadline;
     }
 
-    /** Begins to follow the terms of a replica. Must be called at most once. */
+    /** Begins to track when a replica gains and loses leadership. Must be called at most once. */
     public Watch attach(GroupRuntime<C, R> replica) {
         Runnable update = () -> replica.callbacks().execute(() -> update(replica));
         Runnable unsubscribe = replica.terms().subscribe(update);

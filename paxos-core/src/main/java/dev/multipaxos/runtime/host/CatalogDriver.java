@@ -40,8 +40,8 @@ import org.slf4j.event.Level;
 /**
  * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
  * adds the host as a member of the catalog, announces that the host has started, reports completed work, upgrades the
- * catalog's format, requests the repair of placements, and removes retired hosts. If the catalog's node stops, the host
- * stops. Owned by the host's event loop.
+ * catalog's format, requests new replicas for groups that have too few or are badly spread over the zones, and removes
+ * retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
  */
 final class CatalogDriver implements PooledGroup {
 
@@ -181,7 +181,10 @@ final class CatalogDriver implements PooledGroup {
                 .toList();
     }
 
-    /** Proposes format 2 once the catalog's log guarantees that every host can execute it. */
+    /**
+     * Proposes to upgrade the catalog from format 1 to format 2, which also stores the hosts' zones and roles. The
+     * upgrade waits until the catalog's log guarantees that every host can execute the new format.
+     */
     private void upgradeIfPossible() {
         if (!hasRequestedUpgrade
                 && !host.catalog().isUpgraded()
@@ -278,8 +281,8 @@ final class CatalogDriver implements PooledGroup {
 
     /**
      * Handles a compaction of the journal. If this node voted for a value that was never chosen, the journal segment
-     * with that vote cannot be deleted until a command fills the slot. In that case the host repeats its announcement,
-     * which provides such a command.
+     * with that vote cannot be deleted until a command fills the slot. In that case the host announces its start again,
+     * only so that there is such a command.
      */
     void onSweep() {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {

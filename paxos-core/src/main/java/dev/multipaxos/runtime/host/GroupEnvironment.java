@@ -39,7 +39,10 @@ final class GroupEnvironment implements Environment {
             Callbacks callbacks,
             Executor queryThreads) {}
 
-    /** The number is small because a host may run thousands of groups. */
+    /**
+     * The number of samples of the results' running hash that a group keeps in order to locate a divergence. The number
+     * is small because a host may run thousands of groups.
+     */
     private static final int DIGEST_MARKS = 8;
 
     private final HostLoop loop;
@@ -99,8 +102,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Creates the group's clock, which relies on the host to detect pauses of the process. A quiescent group reads its
-     * clock too rarely to detect them itself.
+     * Creates the group's clock, which relies on the host to detect pauses of the process. A quiescent (idle) group
+     * reads its clock too rarely to detect them itself.
      */
     @Override
     public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
@@ -141,8 +144,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Renewing an idle session would keep the group awake. The session is therefore renewed only if the state machine
-     * handles the end of sessions.
+     * Renewing an idle session would keep the group from becoming quiescent. The session is therefore renewed only if
+     * the state machine handles the end of sessions.
      */
     @Override
     public boolean renewsIdleSession() {

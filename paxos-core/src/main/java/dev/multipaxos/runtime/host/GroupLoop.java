@@ -13,15 +13,16 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache,
- * and accessing an additional component costs more than running the protocol. A {@linkplain #turn turn} therefore only
- * handles events, and leaves all other steps to the next {@linkplain #visit visit}. Owned by the host's loop.
+ * and touching one more of a group's components costs more than running the protocol. An ordinary iteration of the
+ * loop, called a {@linkplain #turn turn}, therefore only handles events. All other steps, such as ticks and deadline
+ * checks, are left to the host's periodic {@linkplain #visit visit} of the group. Owned by the host's loop.
  */
 final class GroupLoop {
     private static final int FEW_SLOTS = 8;
 
     /**
-     * For this many election timeouts after a follower's request, the leader notifies its followers of each chosen slot
-     * immediately.
+     * After a follower has forwarded a command or requested a read index, the leader notifies its followers of each
+     * chosen slot immediately, for this many election timeouts.
      */
     private static final int AWAITED_ELECTIONS = 4;
 
@@ -134,8 +135,9 @@ final class GroupLoop {
     }
 
     /**
-     * {@return whether the group's only work is to replicate commands under a stable leader} Such a group may use a
-     * {@link SlotPath}. Timers, a follower's own calls, and reads all need a turn after each slot.
+     * {@return whether the group's only work is to replicate commands under a stable leader} Such a group may use the
+     * fast path ({@link SlotPath}), which skips most turns. Timers, a follower's own calls, and reads all need a turn
+     * after each slot.
      */
     boolean isSteady() {
         long chosen = replica.chosenUpTo();

@@ -71,9 +71,12 @@ final class GroupReconciler {
     private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // Values are start times.
     // The groups whose deletion from this host has been, or will be, reported to the catalog.
     private final Set<Integer> ending = new HashSet<>();
-    private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>(); // The groups that are ready for an upload.
+    // The restored groups that are ready for the upload of their data.
+    private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>();
     private boolean isCurrent;
-    private final Set<Integer> leftBeforeCurrent = new HashSet<>(); // Their stores may not be closed yet.
+    // The groups that left this host before the local catalog was known to be up to date. Their stores may not be
+    // closed yet.
+    private final Set<Integer> leftBeforeCurrent = new HashSet<>();
 
     GroupReconciler(HostLoop loop, Parts host) {
         this.loop = loop;

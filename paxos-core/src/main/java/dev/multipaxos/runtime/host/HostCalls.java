@@ -58,7 +58,10 @@ public final class HostCalls {
     /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
-    /** The number of election timeouts within which the catalog is upgraded if all hosts support format 2. */
+    /**
+     * The number of election timeouts within which the catalog is upgraded from format 1 to format 2, if all hosts
+     * support format 2. Format 2 adds the hosts' zones and roles, and lets a group change its number of replicas.
+     */
     private static final int UPGRADE_ELECTIONS = 8;
 
     private static final int REPLICAS = GroupEntry.REPLICAS_DEFAULT;
@@ -95,8 +98,8 @@ public final class HostCalls {
 
     /**
      * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with
-     * regard to zones and witnesses. The switch cannot happen while some hosts run an earlier version. All calls
-     * therefore share one deadline, so that only the first calls after a start are delayed.
+     * regard to zones and witnesses. The switch cannot happen while some hosts run an earlier version. The wait
+     * therefore has a deadline. All calls share that deadline, so that only the first calls after a start are delayed.
      */
     private CompletableFuture<Boolean> afterFirstUpgrade() {
         if (catalog.isUpgraded()) {
@@ -128,9 +131,9 @@ public final class HostCalls {
     }
 
     /**
-     * Returns the requested number of replicas, or by default one per host, up to three. In format 1, the group keeps
-     * this number, so the count of hosts must not be too low. It therefore includes hosts that are still joining, and
-     * is taken only after the local catalog has caught up.
+     * Returns the requested number of replicas, or by default one per host, up to three. While the catalog has format
+     * 1, a group cannot gain replicas later, so the count of hosts must not be too low. The count therefore includes
+     * hosts that are still joining, and is taken only after the local catalog has caught up.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {

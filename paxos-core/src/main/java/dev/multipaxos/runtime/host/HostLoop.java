@@ -47,7 +47,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
      */
     private static final int GROUPS_AT_ONCE = 256;
 
-    /** If at least this many groups have input in one turn, their combined work is enough to keep the pipeline full. */
+    /**
+     * If at least this many groups have input in one turn, their combined work keeps the disk and the network busy.
+     * Each group then limits itself to one slot in flight, unless its batches are full.
+     */
     private static final int CROWD = 16;
 
     private static final long SECOND_NANOS = 1_000_000_000;
@@ -86,7 +89,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private long beatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
-    private int shortFrames; // The frames of this turn that a SlotPath has handled.
+    // The frames of this turn that took the fast path (SlotPath).
+    private int shortFrames;
     private boolean isDiskHealthy = true;
     private long visitNanos; // The time between two visits (periodic checks) of a group.
     private long wokenEpoch;
@@ -311,9 +315,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Records the level of free disk space that a group has seen. If it differs from the loop's level, the group must
-     * be notified of the current level. The loop checks the space only once per heartbeat, so it can miss a brief
-     * shortage that a group has seen.
+     * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
+     * it can miss a brief shortage that a group has seen. If the two levels differ, the loop must therefore tell the
+     * group the current level, or the group would not learn that the shortage has ended.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;
@@ -334,8 +338,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * If a group's own state machine keeps up, slow or hung state machines of other groups do not cause that group to
-     * be throttled.
+     * Returns whether a group must be throttled because of the host's backlog. The backlog of the state machines counts
+     * only if the group has a backlog of its own, so that a slow or hung state machine does not throttle other groups.
      */
     boolean isBehind(long ownApplyBytes) {
         long most = 2 * parts.limits().inFlightBytes();

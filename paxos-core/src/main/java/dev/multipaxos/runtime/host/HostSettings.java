@@ -55,8 +55,8 @@ public record HostSettings(
     }
 
     /**
-     * {@return the retention settings of each node} The nodes neither schedule nor verify their own snapshots, because
-     * the host schedules the snapshots and verifies that they can be restored.
+     * {@return the retention settings of each node} The host runs one node for each group. The nodes neither schedule
+     * nor verify their own snapshots, because the host schedules the snapshots and verifies that they can be restored.
      */
     Retention nodeRetention() {
         return retention.withSnapshotEveryBytes(0).withUnverifiedSnapshotLogBytes(0);

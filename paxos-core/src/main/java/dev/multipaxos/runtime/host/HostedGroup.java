@@ -173,7 +173,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Schedules a turn without waking the loop, and returns whether none was scheduled yet. */
+    /**
+     * Schedules a turn (an iteration of the group's event loop) without waking the host's loop. Returns false if a turn
+     * was already scheduled.
+     */
     boolean enqueue() {
         boolean isNews = !isScheduled.get() && isScheduled.compareAndSet(false, true);
         if (isNews) {
@@ -337,7 +340,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         stop(cause);
         NodeLog.setLogContext(this);
         if (StoreFailedException.unwrap(cause) instanceof StoreFailedException store) {
-            // The store may be shared with other groups, and its message has the remedy.
+            // Log the store's own message, which states the remedy. The usual advice may not apply, because the store
+            // may be shared with other groups.
             LOG.error("stopped on host {}: {}", own.host(), store.getMessage(), cause);
         } else {
             LOG.error(
@@ -366,7 +370,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         loop.tickScheduler().remove(place);
         if (run != null && member != null && part != null) {
             if (cause == null && member.node().hasCursors()) {
-                run.closePath(); // The member records its chosen prefix when it stops.
+                // Leave the fast path first, because the member records up to which slot its log is chosen when it
+                // stops.
+                run.closePath();
             }
             member.node().stop(cause);
             run.stop();
@@ -462,8 +468,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * {@return whether the group can skip its periodic visit} A group that is making progress on its {@link SlotPath}
-     * runs an ordinary turn here, and skips the visit if it is still on that path afterwards.
+     * {@return whether the group can skip its periodic visit} A group that is making progress on the fast path
+     * ({@link SlotPath}) runs an ordinary turn here, and skips the visit if it is still on that path afterwards.
      */
     boolean skipsVisit() {
         RunningGroup run = running;

@@ -15,7 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers a group's leadership to a host that has less load, or to the group's preferred host. All groups are
+ * Transfers a group's leadership to a host that has less load, or to the group's preferred host. A host's load is the
+ * sum of the weights of the groups that it leads, and a group's weight grows with its rate of slots. All groups are
  * examined once a second. Owned by the loop.
  */
 final class LeaderBalancer {
@@ -54,7 +55,10 @@ final class LeaderBalancer {
     /** For this long, a leader that an operator has chosen is exempt from balancing and from the group's preference. */
     private static final long PINNED_NANOS = 600_000_000_000L;
 
-    /** The load that a host reports while it is drained. No host transfers leadership to a host with this load. */
+    /**
+     * The load that a host reports while it is drained, which means that an operator has asked it to lead no groups. No
+     * host transfers leadership to a host with this load.
+     */
     private static final long DRAINED_LOAD = 1L << 52;
 
     /** The maximum number of transfers per second while this host is drained. */

@@ -258,7 +258,10 @@ final class OperatorRequests {
                 : "the group is not running on host " + host.self() + " yet";
     }
 
-    /** Lets an operator specify the new leader by its host id, which differs from its member id after a move. */
+    /**
+     * Translates the new leader's host id into its member id, so that an operator may specify either. The two ids
+     * differ after a replica has moved.
+     */
     private static Operate withMemberId(Operate request, GroupEntry entry) {
         Placement target = request.task() == Task.HAND_OVER ? entry.on(request.node()) : null;
         return target == null ? request : new Operate(Task.HAND_OVER, target.member(), 0).withId(request.id());

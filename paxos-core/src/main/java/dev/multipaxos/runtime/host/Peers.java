@@ -52,7 +52,7 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int timeoutGrowth; // Rises whenever a host has timed out, but later proves to have been merely slow.
+    private int timeoutGrowth; // Rises whenever a host that has timed out proves to have been merely slow.
     private boolean wasAble = true;
 
     Peers(Parts host) {
@@ -177,8 +177,8 @@ final class Peers {
     }
 
     /**
-     * {@return whether the catalog accepts a frame from another host} The catalog also records how far that host's
-     * journal has advanced.
+     * {@return whether this host's node of the catalog (the group of all hosts) accepts a frame from another host} That
+     * node also records how far that host's journal has advanced.
      */
     private boolean admits(Envelope envelope) {
         GroupAssembly catalog = host.catalogNode().assembly();

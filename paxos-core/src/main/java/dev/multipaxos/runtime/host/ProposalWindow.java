@@ -6,10 +6,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Limits how many groups of a busy host have a new slot in flight. Each such group holds a <i>place</i> (a permit) in
- * the window. The other groups wait in one queue, and their commands accumulate. Each slot then carries more commands,
- * which matters because a slot costs far more than a command. The window affects only liveness. Owned by the loop,
- * except where stated otherwise.
+ * Limits how many groups of a busy host have a new slot in flight. The limit is called the window, and each such group
+ * holds one <i>place</i> (a permit) in it. The other groups wait in one queue, and their commands accumulate. Each slot
+ * then carries more commands, which matters because a slot costs far more than a command. The window affects only
+ * liveness. Owned by the loop, except where stated otherwise.
  */
 final class ProposalWindow {
 
@@ -77,7 +77,7 @@ final class ProposalWindow {
     }
 
     /**
-     * Admits waiting groups while there are free places, and sends the announcements that are due.
+     * Admits waiting groups while there are free places, and runs the calls of {@link Group#announce} that are due.
      *
      * @return the number of admitted groups
      */

@@ -19,10 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a group's replica needs timer ticks, and when it may be quiescent (get no ticks and send no messages).
- * The replica receives ticks only while work is pending or data is missing. The heartbeats of the leader's host show
- * that the leader is alive. They carry a claim, which announces that the host leads the group. This class affects only
- * liveness, for two reasons. First, a claim reaches the replica as an ordinary heartbeat that the leader could have
- * sent itself. Second, safety never depends on ticks. Owned by the loop.
+ * The replica receives ticks only while work is pending or data is missing. While a group is quiescent, its leader
+ * sends no heartbeats. Instead, the heartbeats between the hosts show that the leader is alive. They carry a claim,
+ * which announces that the host leads the group.
+ *
+ * <p>This class affects only liveness, for two reasons. First, a claim reaches the replica as an ordinary heartbeat
+ * that the leader could have sent itself. Second, safety never depends on ticks. Owned by the loop.
  */
 final class Quiescence {
 
@@ -87,8 +89,9 @@ final class Quiescence {
 
     /**
      * Tells the node which members are witnesses, so that it neither transfers leadership to them nor awaits their
-     * digests. The node keeps the contact with the highest boot count. A witness can become a full host but not the
-     * reverse, so a witness is given boot count 1 and a full host boot count 2.
+     * digests. The role is passed in a {@link Contact}, and of two contacts for one member the node keeps the one with
+     * the higher boot count (number of starts). A witness can become a full host but not the reverse. A witness is
+     * therefore given boot count 1, and a full host boot count 2.
      */
     private void learnRole(Placement other) {
         boolean isWitness = catalog.isWitness(other.host());
@@ -149,8 +152,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} Ticks must then have no effect until a message or a claim
-     * arrives, or a host's state changes.
+     * {@return whether the replica can go without ticks} That is true only if ticks would have no effect until a
+     * message or a claim arrives, or a host's state changes.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);
@@ -158,7 +161,8 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        // A witness repeats its request for a snapshot during visits, unless no member can have that snapshot yet.
+        // A witness that waits for a snapshot must stay awake, because only an awake group repeats the request. The
+        // exception is a snapshot of a slot that is not chosen yet, which no member can have.
         long missing = node.snapshots().missing();
         boolean awaitsSnapshot = missing > 0 && missing <= replica.chosenUpTo();
         return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard) && !awaitsSnapshot;

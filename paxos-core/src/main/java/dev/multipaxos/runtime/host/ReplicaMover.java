@@ -27,8 +27,8 @@ final class ReplicaMover {
 
     /**
      * {@return what the leader has to report to the catalog; null if there is nothing} The report is either
-     * {@code Moved} or {@code Dropped}. Both make the hosts delete replicas, so the leader sends them only when the
-     * group's log shows that those replicas are no longer needed.
+     * {@code Moved} (the move is complete) or {@code Dropped} (see {@link #dropped}). Both make the hosts delete
+     * replicas, so the leader sends them only when the group's log shows that those replicas are no longer needed.
      */
     static @Nullable CatalogCommand report(GroupEntry entry, Register register) {
         if (register.isSettled() && lastChange(register) == entry.change().number()) {

@@ -27,7 +27,10 @@ final class RunningGroup {
      */
     private static final int FEW_BYTES = 8 << 10;
 
-    /** A group on its {@link SlotPath} may exceed its share of the memory for executed slots by this many bytes. */
+    /**
+     * A group that only replicates commands under a stable leader is steady, and uses a fast path ({@link SlotPath}).
+     * Such a group may exceed its share of the memory for executed slots by this many bytes.
+     */
     private static final int STEADY_BYTES = 64 << 10;
 
     private final HostLoop loop;
@@ -201,7 +204,7 @@ final class RunningGroup {
         boolean isSteady = visitNanos > 0
                 && node.isSteady()
                 && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
-                // A leader whose proposal is stuck needs its ticks, so it does not return to the path.
+                // A leader whose proposal is stuck needs ticks to resend it, so it stays off the fast path.
                 && (path == null ? hasGrown || replica.slotsInFlight() == 0 : path.isCurrent());
         if (isSteady && path == null) {
             path = new SlotPath(loop, owner, parts, work);

@@ -15,11 +15,12 @@ import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.peer.Envelope;
 
 /**
- * The short path of a slot through one group of a busy host. It exists while the group is <i>steady</i>: the group has
- * a stable leader and settled members, and its only work is to replicate commands. Proposals and votes then go straight
- * to the {@link Driver}, without a turn of the group's event loop. A leader runs one turn for each slot, when the
- * {@link ProposalWindow} admits it. A follower runs one turn every few slots, and executes those slots together.
- * Anything else causes an ordinary turn, after which the group may leave this path. Owned by the loop.
+ * The fast path for replicating the slots of one group on a busy host. It exists while the group is <i>steady</i>: the
+ * group has a stable leader and no membership change in progress, and its only work is to replicate commands. Proposals
+ * and votes then go straight to the {@link Driver}, without a turn (a full iteration) of the group's event loop. A
+ * leader runs one turn for each slot, when the {@link ProposalWindow}, which limits how many groups propose at once,
+ * admits the group. A follower runs one turn every few slots, and executes those slots together. Anything else causes
+ * an ordinary turn, after which the group may leave this path. Owned by the loop.
  */
 final class SlotPath implements ProposalWindow.Group {
 
@@ -155,7 +156,8 @@ final class SlotPath implements ProposalWindow.Group {
         bytes = 0;
         if (replica.top() - evictedAt >= SLOTS_PER_EVICTION && (isAdmitted || !leads())) {
             evictedAt = replica.top();
-            // Eviction needs a durable commit marker. Evict now, so that the marker shares an fsync with a vote.
+            // A slot can be evicted only after the journal durably records that the slot is chosen. Start the eviction
+            // now, so that this record shares an fsync with a vote.
             driver.handle(SHED);
         }
         return isAdmitted ? 1 : 0;
@@ -164,7 +166,7 @@ final class SlotPath implements ProposalWindow.Group {
     /**
      * Completes a turn after which the group is still steady.
      *
-     * @param areAwaited whether followers have recently shown that they wait for chosen slots
+     * @param areAwaited whether followers have recently sent requests, and so may be waiting to learn of chosen slots
      * @return false if the leader was admitted but cannot propose, and must therefore leave this path
      */
     boolean endTurn(boolean areAwaited) {

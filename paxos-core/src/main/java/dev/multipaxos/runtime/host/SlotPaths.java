@@ -12,9 +12,9 @@ import dev.multipaxos.wire.peer.PeerFrames;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes proposals, votes and heartbeats directly to the groups that are on their {@link SlotPath}. This class makes
- * the checks that are the same for all groups. Any frame that it declines takes the ordinary path, which reports
- * invalid frames. Owned by the loop.
+ * Passes proposals, votes and heartbeats directly to the groups that are on the fast path ({@link SlotPath}). This
+ * class makes the checks that are the same for all groups. Any frame that it declines takes the ordinary path, which
+ * reports invalid frames. Owned by the loop.
  */
 final class SlotPaths implements PeerFrames {
     private static final int CAPACITY = 1 << 14;
@@ -38,7 +38,10 @@ final class SlotPaths implements PeerFrames {
         isEnabled = now;
     }
 
-    /** Adds a path. If another group has the same index, that group's frames take the ordinary path from now on. */
+    /**
+     * Adds a path to a table that is indexed by the low bits of the group id. If the path displaces that of another
+     * group, that group's frames take the ordinary path from now on.
+     */
     void add(SlotPath path) {
         byId[path.group() & (CAPACITY - 1)] = path;
     }

@@ -109,7 +109,10 @@ final class TickScheduler {
         queue(place, awake);
     }
 
-    /** Records that a steady group has had a turn, and needs no visit for this time. */
+    /**
+     * Records that a group on the fast path ({@link SlotPath}) has processed input, and needs no visit for
+     * {@code nanos}.
+     */
     void steady(Place place, long nanos) {
         place.isCalm = true;
         excuse(place, Math.min(nanos, lingerNanos));
@@ -162,8 +165,8 @@ final class TickScheduler {
     }
 
     /**
-     * Handles a tick by visiting groups from the urgent queue and the regular queue. The visits may take at most half
-     * of a tick interval.
+     * Handles a tick by visiting the groups that were passed to {@link #hurry}, and the groups whose regular visit is
+     * due. The visits may take at most half of a tick interval.
      *
      * @param interval the time between two visits of a group
      */

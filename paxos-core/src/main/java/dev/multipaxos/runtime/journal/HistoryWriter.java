@@ -19,8 +19,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one group's history, which consists of a snapshot and the log after it, to the storage of a new cluster.
- * Whatever describes the old cluster's members is replaced. The caller syncs the storage at the end.
+ * Writes one group's history, which consists of a snapshot and the log after it, to the storage of a new cluster. All
+ * data that describes the old cluster's members is replaced, because the new cluster has its own members. The caller
+ * syncs the storage at the end.
  */
 public final class HistoryWriter implements AutoCloseable {
     private static final int BUFFER_BYTES = 32 << 10;
@@ -126,7 +127,7 @@ public final class HistoryWriter implements AutoCloseable {
 
     /**
      * Marks the journal as trimmed up to the snapshot. Otherwise a state machine with its own database would ignore the
-     * snapshot, because it uses one only if the start of the log is missing.
+     * snapshot, because such a state machine is restored from a snapshot only if the start of the log is missing.
      */
     public void trim() throws IOException {
         storage.trim(founding.group(), snapshotSlot, 0, Long.MAX_VALUE);

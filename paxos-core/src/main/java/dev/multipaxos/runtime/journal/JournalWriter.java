@@ -65,7 +65,8 @@ public final class JournalWriter {
     private volatile DiskSpace space;
     private volatile long vouchedUpTo;
 
-    private long appended; // the number of appended protocol records; a ticket is a count of these records only
+    // The number of appended protocol records. Runtime records, which are not part of the protocol, are not counted.
+    private long appended;
     private boolean syncRequested; // a sync was requested
     private boolean unsynced;
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
@@ -183,8 +184,8 @@ public final class JournalWriter {
     /**
      * Appends a new copy of the state that belongs to no slot, because the truncation may delete the earlier records of
      * that state. The journal is truncated after the next sync has made the copy durable. The truncation drops records
-     * without a slot only below {@code restatedFrom}, so it keeps both the new copy and any records that are not
-     * durable yet.
+     * without a slot only below {@code restatedFrom}, the durable end of the journal before the copy is appended. It
+     * therefore keeps both the new copy and any records that are not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {

@@ -9,7 +9,7 @@ import dev.multipaxos.core.Ballot;
  * @param chosenUpTo the last slot that the replica knows to be chosen
  * @param end the highest slot that the replica has accepted or knows to be chosen
  * @param lastVote the highest ballot at which the replica has voted
- * @param damaged the number of corrupt places
+ * @param damaged the number of corrupt regions in the journal
  */
 public record LogExtent(long restorableUpTo, long chosenUpTo, long end, Ballot lastVote, int damaged) {
 

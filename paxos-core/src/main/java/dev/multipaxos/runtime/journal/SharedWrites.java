@@ -177,7 +177,7 @@ public final class SharedWrites {
         return new Queue(writer, written);
     }
 
-    /** Submits the operations of a member that has its own job, with the next {@link #push}. */
+    /** Makes the next {@link #push} also submit the operations of a member that has its own {@link JournalJob}. */
     public void add(JournalJob job) {
         storageThread.add(job);
     }

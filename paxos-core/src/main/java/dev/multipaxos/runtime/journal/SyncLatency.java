@@ -4,8 +4,8 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the disk's recent fsync latency. Not thread-safe: it is owned by the thread that is currently writing the
- * journal.
+ * Tracks the disk's recent fsync latency, which determines whether the event loop fsyncs the journal itself or hands
+ * the work to the journal thread. Not thread-safe: it is owned by the thread that is currently writing the journal.
  */
 public final class SyncLatency {
 

@@ -8,15 +8,16 @@ import dev.multipaxos.wire.client.ReadTerms;
 import java.util.function.BooleanSupplier;
 
 /**
- * A call of the library that waits in {@link dev.multipaxos.runtime.calls.PendingReads#hold}, which enforces its
- * deadline and calls {@link #onWaiting} periodically.
+ * An internal call that waits for something other than a read index. It is registered with
+ * {@link dev.multipaxos.runtime.calls.PendingReads#hold}, which enforces its deadline and calls {@link #onWaiting}
+ * periodically.
  *
  * @param <T> the result type
  */
 public abstract class HeldCall<T> extends Call<T> implements ReadTask {
     private static final ReadTerms TERMS = new ReadTerms(ReadTerms.Guarantee.LOCAL);
 
-    /** The caller must have entered the budget for one call. */
+    /** Creates a call that has already been counted against its budget. */
     protected HeldCall(RequestBudget requestBudget, long deadlineNanos) {
         super(requestBudget, 0, deadlineNanos);
     }

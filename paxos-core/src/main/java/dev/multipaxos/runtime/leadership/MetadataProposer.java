@@ -14,8 +14,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Proposes updates of the library's metadata through the leader, and resends them until this node has executed them.
- * An update belongs to no session, so it may be executed more than once. Owned by the event loop.
+ * Proposes updates of the library's metadata (the assigned node ids and the cursors of the change feed) through the
+ * leader, and resends them until this node has executed them. An update belongs to no session, so it may be executed
+ * more than once. Owned by the event loop.
  */
 public final class MetadataProposer {
     private static final long RESEND_NANOS = 1_000_000_000;
@@ -28,7 +29,10 @@ public final class MetadataProposer {
     private final TurnClock clock;
     private long lastToken;
 
-    /** The seed must differ between all runs of all members, so that they use different tokens. */
+    /**
+     * Creates the proposer. Each update carries a random token, by which this node recognizes the update in the log.
+     * The seed of these tokens must therefore differ between all runs of all members.
+     */
     public MetadataProposer(
             GroupMetadata metadata,
             Leadership leadership,

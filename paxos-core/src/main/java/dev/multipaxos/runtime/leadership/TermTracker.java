@@ -4,12 +4,18 @@ import dev.multipaxos.core.Ballot;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Publishes the fencing token of the term in which this member leads. Thread-safe; the event loop updates it. */
+/**
+ * Publishes the fencing token of this member's current term as leader. The token is a number that is higher for each
+ * later leader. Thread-safe; the event loop updates it.
+ */
 public final class TermTracker {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile long token;
 
-    /** {@return a number that is ordered like the ballot} Two members can lead in the same round. */
+    /**
+     * {@return a number that is ordered like the ballot} The ballot's round alone would not do, because two members can
+     * lead in the same round.
+     */
     static long tokenOf(Ballot ballot) {
         return (ballot.round() << (Integer.SIZE - 1)) | ballot.node();
     }

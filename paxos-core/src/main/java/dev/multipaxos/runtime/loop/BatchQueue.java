@@ -29,8 +29,8 @@ public final class BatchQueue<T> {
     }
 
     /**
-     * Adds an item that does not trigger a push. It is published with the next urgent item, or after {@link
-     * #markUrgent}. Loop only.
+     * Adds an item that is not urgent. {@link #push} publishes it only together with an urgent item (one from
+     * {@link #add}), or after {@link #markUrgent}. Loop only.
      */
     public void addLazily(T item) {
         if (unpublished == null) {

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
- * certificates and keys: first when a problem appears, and then once an hour. The warnings that only hosts have share
- * one line, which is logged when a new kind of problem has outlasted the grace period, and then every ten minutes. Not
- * thread-safe.
+ * certificates and keys: first when a problem appears, and then once an hour. Warnings that are specific to hosts, such
+ * as groups without a leader, are combined into one line. That line is logged when a new kind of problem has outlasted
+ * the grace period, and then every ten minutes. Not thread-safe.
  */
 public final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);

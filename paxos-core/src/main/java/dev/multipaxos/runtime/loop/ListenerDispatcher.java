@@ -10,9 +10,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
- * Passes each event of a node to its {@link ListenerQueue}. The meters receive an event first, because they are fast
- * and the listener may be slow. A dispatcher can itself be registered as a meter, and then passes on only the events of
- * a {@link NodeListener}. Thread-safe.
+ * Passes each event of a node to its {@link ListenerQueue}. The meters (the application's metrics collectors) receive
+ * an event first, because they are fast and the listener may be slow. A dispatcher can itself be registered as a meter,
+ * and then passes on only the events of a {@link NodeListener}. Thread-safe.
  */
 public final class ListenerDispatcher implements NodeMeter {
 
@@ -123,7 +123,9 @@ public final class ListenerDispatcher implements NodeMeter {
         queue.dispatchLast(withMeters(to -> to.stopped(cause)));
     }
 
-    /** Like {@link #stopped(Throwable)}, but skips the listener if the guard has already notified it. */
+    /**
+     * Like {@link #stopped(Throwable)}, but skips the listener if the {@link OutOfMemoryGuard} has already notified it.
+     */
     public void stopped(Throwable cause, OutOfMemoryGuard guard) {
         queue.dispatchLast(listener -> {
             meters.report(to -> to.stopped(cause));

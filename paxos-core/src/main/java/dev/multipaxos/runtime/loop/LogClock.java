@@ -9,11 +9,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). Log time never goes back, and
- * advancing it expires idle sessions. This clock therefore does not simply copy the wall clock, which can jump. It
- * advances with the monotonic clock, and converges on the wall clock. If the wall clock is slightly ahead, this clock
- * follows it immediately. If the wall clock is far ahead, this clock catches up in steps, and all sessions are renewed
- * before each step. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
+ * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). These timestamps define log time,
+ * which is the same on all members. Log time never goes back, and advancing it expires idle sessions. This clock
+ * therefore does not simply copy the wall clock, which can jump. It advances with the monotonic clock, and converges on
+ * the wall clock. If the wall clock is slightly ahead, this clock follows it immediately. If the wall clock is far
+ * ahead, this clock catches up in steps, and all sessions are renewed with keep-alives before each step, so that the
+ * step does not expire them. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
  */
 public final class LogClock {
     private static final Logger LOG = NodeLog.of(LogClock.class);
@@ -120,8 +121,9 @@ public final class LogClock {
     }
 
     /**
-     * Allows hours to pass between two readings. The supplied monotonic clock must itself exclude the periods in which
-     * the process was paused.
+     * Allows hours to pass between two readings, as they do in an idle group. This clock can then no longer interpret a
+     * long gap as a pause of the process. The monotonic clock that was passed to the constructor must therefore exclude
+     * the periods in which the process was paused.
      *
      * @param withPauses a monotonic clock, in milliseconds, that includes those periods
      */

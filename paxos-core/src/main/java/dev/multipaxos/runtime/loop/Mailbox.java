@@ -137,7 +137,9 @@ public final class Mailbox<L> {
         return true;
     }
 
-    /** Replaces the wake-up for {@link #addProposal}; null restores the ordinary wake-up. */
+    /**
+     * Sets the action that {@link #addProposal} runs instead of waking the loop; null restores the ordinary wake-up.
+     */
     public void wakeForProposalsBy(@Nullable Runnable how) {
         proposalAlarm = how;
     }

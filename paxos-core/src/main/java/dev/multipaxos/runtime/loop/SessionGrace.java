@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Restarts the timeout of each client session after an outage of the cluster (decision 54). Before the leader proposes
- * its first batch after an outage, it
+ * Restarts the timeout of each client session after an outage of the cluster ({@code docs/decisions/0054}). Clients
+ * cannot keep their sessions alive during an outage, so the first batch afterwards would otherwise expire the sessions.
+ * Before the leader proposes its first batch after an outage, it
  *
  * <ol>
  *   <li>waits until all earlier slots are executed, so that it knows every session;
@@ -240,7 +241,8 @@ public final class SessionGrace {
 
     /**
      * Plans the renewal. A session does not expire in a batch that contains one of its commands, so a single batch can
-     * cover any outage. If several batches are needed, each round can advance log time by at most one timeout.
+     * cover any outage. If the keep-alives need several batches, each round can advance log time by at most one
+     * timeout.
      */
     private Rounds plan(List<Long> ids, long endMillis) {
         long beginMillis = table.logTimeMillis();
@@ -248,8 +250,9 @@ public final class SessionGrace {
         if (ids.size() <= idsPerBatch || endMillis - table.oldestUseMillis() <= timeoutMillis) {
             return new Rounds(ids, marker, endMillis, endMillis);
         } else if ((endMillis - beginMillis) / timeoutMillis < ROUNDS_MAX) {
-            // These keep-alives carry no grace marker (see Sessions.graceMarker). A leader that takes over between two
-            // rounds therefore does not count the earlier rounds as client inactivity.
+            // These keep-alives omit the marker that identifies a renewal after an outage (Sessions.graceMarker), so
+            // they look like the clients' own. A leader that takes over between two rounds therefore does not count the
+            // earlier rounds as client inactivity.
             return new Rounds(ids, 0, beginMillis, endMillis);
         }
         LOG.warn(

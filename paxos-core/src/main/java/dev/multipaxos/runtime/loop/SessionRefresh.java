@@ -9,8 +9,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Renews every open session by requesting the list of sessions and proposing one keep-alive for each. Afterwards, log
- * time can advance by any amount below the session timeout, and no session expires. A session that is missing from the
- * list needs no keep-alive, because it was opened after the list was requested. Owned by the event loop.
+ * time (the time given by the batches' timestamps) can advance by any amount below the session timeout, and no session
+ * expires. A session that is missing from the list needs no keep-alive, because it was opened after the list was
+ * requested. Owned by the event loop.
  */
 public final class SessionRefresh {
 
@@ -18,7 +19,7 @@ public final class SessionRefresh {
 
     /**
      * A batch that only advances the time still needs a command. That command uses this id, which matches no session,
-     * because session ids begin with a slot number.
+     * because the high bits of a session id hold the number of a slot, which is never 0.
      */
     private static final List<Long> NO_SESSION = List.of(1L);
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class AutomaticJoin {
     private static final long RETRY_NANOS = 200_000_000;
 
-    /** Catching up with a large state may take hours. */
+    /** The deadline is long, because catching up with a large state may take hours. */
     private static final Duration DEADLINE = Duration.ofDays(1);
 
     private final NodeIdentity identity;

@@ -17,7 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Responds to nodes that are looking for their cluster, and has the log assign ids to them. Owned by the event loop.
+ * Responds to nodes that are looking for their cluster, and assigns node ids to them through the log. Owned by the
+ * event loop.
  *
  * @param cluster the name of this node's cluster; empty if it has none
  */

@@ -11,14 +11,16 @@ import java.util.function.IntToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * The leader's rules for the request of a node that adds itself (decision 65).
+ * The rules that the leader applies when a new node asks to be added as a member ({@code docs/decisions/0065}).
  *
  * @param leader this node
  * @param connected the nodes to which the leader is connected
  * @param knownStorage returns the storage id of a node; 0 if the leader does not know it
  */
 record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connected, IntToLongFunction knownStorage) {
-    /** Stands for the directory of an initial member that was lost before the log recorded its storage id. */
+    /**
+     * A placeholder for the storage id of an initial member that lost its directory before the log recorded that id.
+     */
     private static final long LOST_STORAGE = -1;
 
     /**
@@ -71,8 +73,9 @@ record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connec
     }
 
     /**
-     * {@return the storage id to record for a node; 0 if the change must wait for the node} If two initial members lose
-     * their directories, each replacement would otherwise wait for the other lost member for ever.
+     * {@return the storage id to record for a node; 0 if the change must wait for the node} A lost member gets
+     * {@link #LOST_STORAGE} if its id is unknown and a reachable node has taken over its address. Otherwise, if two
+     * initial members lost their directories, each replacement would wait for ever for the other lost member.
      */
     long storage(int node) {
         long known = knownStorage.applyAsLong(node);

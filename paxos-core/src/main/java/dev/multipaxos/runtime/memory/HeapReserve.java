@@ -8,7 +8,11 @@ final class HeapReserve {
     static final int FOR_SHUTDOWN = 0;
     static final int FOR_LISTENER = 1;
 
-    /** A part is large enough to get its own region in G1, which allocates new objects only in empty regions. */
+    /**
+     * The reserve has two parts: one for the shutdown, and one for notifying the listener. Each part is large enough to
+     * get its own region in the G1 collector. Releasing a smaller part would not help, because G1 allocates new objects
+     * only in empty regions.
+     */
     private static final int PART_BYTES =
             (int) Math.min(24 << 20, Math.max(768 << 10, Runtime.getRuntime().maxMemory() / 2_048));
 
@@ -33,8 +37,9 @@ final class HeapReserve {
     }
 
     /**
-     * Throws an {@link OutOfMemoryError} if the heap is full. The JVM clears soft references before it throws that
-     * error on any thread, so this method needs to allocate only after a shortage.
+     * Throws an {@link OutOfMemoryError} if the heap is full. This method keeps a softly referenced test allocation,
+     * and repeats the allocation only if the reference was cleared. That is enough, because the JVM clears soft
+     * references before it throws that error on any thread.
      */
     static void probe() {
         if (probe.get() == null) {

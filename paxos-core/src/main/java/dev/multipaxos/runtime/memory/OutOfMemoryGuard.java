@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ensures that a node or host that runs out of memory stops and notifies its listener. The ordinary shutdown needs
- * memory and new threads. If it does not reach the listener in time, the guard's thread calls the listener without
- * allocating. That thread also checks for a full heap, because libraries and futures catch errors. Thread-safe.
+ * memory and new threads. If that shutdown does not reach the listener in time, the guard's thread calls the listener
+ * without allocating. That thread also checks for a full heap, because other libraries and futures may catch an
+ * {@link OutOfMemoryError} and so hide it. Thread-safe.
  */
 public final class OutOfMemoryGuard {
     private static final long POLL_NANOS = 500_000_000;
@@ -131,7 +132,9 @@ public final class OutOfMemoryGuard {
     }
 
     private void watchHeap() {
-        boolean wasFull = false; // A single failed check may be due to a query that is about to fail.
+        // Two checks in a row must fail. A single failure may be due to a large query, which is about to fail and free
+        // its memory.
+        boolean wasFull = false;
         while (!finished && failure == null) {
             try {
                 HeapReserve.probe();

@@ -13,14 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@link MetadataUpdate}s, and holds their result: the last assigned node id and the cursors of the change
- * feed. The safety of the protocol does not depend on this state, because earlier versions do not keep it. The apply
+ * feed. A cursor is a consumer's position in the log, and keeps the journal from being trimmed beyond that position.
+ * The safety of the protocol must not depend on this state, because earlier library versions do not keep it. The apply
  * thread changes the state, and any thread may read it.
  */
 public final class GroupMetadata {
     /** The maximum number of cursors of a group. */
     public static final int CURSORS_MAX = 64;
 
-    /** The limit of a cursor that is created without one. */
+    /** The default limit on the amount of log that a cursor keeps in the journal. */
     public static final long RETAINED_BYTES = 1L << 30;
 
     /** The approximate size of a slot's records in the journal, without the commands. */
@@ -41,7 +42,10 @@ public final class GroupMetadata {
     private int lastNodeId;
     private boolean isChanged; // Only the apply thread uses this field.
 
-    /** Registers a listener for the update with a token. It receives the last assigned node id on the apply thread. */
+    /**
+     * Registers a listener for the update that the token identifies. When that update is executed, the listener
+     * receives the last assigned node id, on the apply thread.
+     */
     public synchronized void await(long token, IntConsumer executed) {
         waiters.put(token, executed);
     }
@@ -92,7 +96,7 @@ public final class GroupMetadata {
         isChanged = true;
     }
 
-    /** Counts a slot against the limits of the cursors. */
+    /** Adds the size of a slot to the amount of log that each cursor keeps. */
     public void logged(long slot, int bytes) {
         if (cursors.isEmpty()) { // No lock is needed, because only this thread changes the map.
             return;

@@ -9,7 +9,10 @@ import java.util.List;
  * journal alone does not show which commands were executed. Guarded by the {@link GroupMetadata} that owns it.
  */
 final class SkippedCommands {
-    /** The number of ranges that are kept although no cursor needs them. */
+    /**
+     * The number of ranges of skipped commands that are kept although no cursor (a consumer's position in the feed)
+     * needs them.
+     */
     private static final int UNNEEDED_MAX = 64;
 
     /** The number of ranges that are kept for cursors. They must fit into the header of a snapshot. */

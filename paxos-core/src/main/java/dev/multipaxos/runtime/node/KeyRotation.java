@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finishes one key rotation on a dedicated thread, because reading keys and copying snapshots may block.
+ * Finishes one key rotation, so that no file is encrypted with an old key any more. This runs on a dedicated thread,
+ * because reading keys and copying snapshots may block.
  *
  * <p>Each round starts a new journal segment, takes a snapshot, trims the journal and copies the snapshots that are
  * still encrypted with an old key. Another round is needed if an old segment contains a slot that had not been executed

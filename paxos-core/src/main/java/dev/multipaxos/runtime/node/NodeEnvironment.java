@@ -129,7 +129,10 @@ final class NodeEnvironment implements Environment {
         return 0;
     }
 
-    /** The state machine of a host's catalog does not track sessions, so the catalog can stay silent while idle. */
+    /**
+     * The state machine of a host's catalog does not react to the end of a session. The catalog therefore lets its idle
+     * session expire, and sends no keep-alives.
+     */
     @Override
     public boolean renewsIdleSession() {
         return settings.group() != BootstrapConfig.CATALOG;

@@ -64,7 +64,8 @@ public record BootstrapCheck(
         try {
             BootstrapConfig record = BootstrapConfigCodec.decode(stored);
             checkKind(settings, record);
-            // member(…) configures neither the origin nor the name.
+            // The builder's member(…) method specifies neither the cluster's name nor the data that the cluster was
+            // restored from (its origin), so take both from the stored record.
             asWritten = asWritten.withOrigin(record.origin()).withName(record.name());
             configured = configured.withOrigin(record.origin()).withName(record.name());
             return new BootstrapCheck(record, stored, record.equals(asWritten) ? record : configured, asWritten);

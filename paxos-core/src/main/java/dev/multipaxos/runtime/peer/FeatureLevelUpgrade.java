@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Raises the cluster's feature levels through the log. The levels are raised when three conditions hold: this node
- * leads, this node needs higher levels than those recorded in the log, and every member has announced support for the
- * higher levels since it last started. Owned by the event loop.
+ * Raises the cluster's feature levels through the log. The levels are four numbers: the library's level, the
+ * application's version, and the maximum sizes of a value and of a frame. The levels are raised when three conditions
+ * hold: this node leads, this node needs higher levels than those recorded in the log, and every member has announced
+ * support for the higher levels since it last started. Owned by the event loop.
  */
 public final class FeatureLevelUpgrade {
     private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
@@ -177,10 +178,11 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * The library level is raised only when a feature needs it. This node's state machine may use events while other
-     * members still run an older state machine that cannot handle them. Events are therefore enabled only after all
-     * members have reached this node's application version. The same applies to services, whose level includes events.
-     * The hosts' catalog uses neither, so it does not wait for an application version.
+     * The library level is raised only when a feature needs it. This node's state machine may use events (timers and
+     * the ends of sessions) while other members still run an older state machine that cannot handle them. Events are
+     * therefore enabled only after all members have reached this node's application version. The same applies to
+     * {@link FeatureLevels#SERVICES}, because that level also enables events. The hosts' catalog uses neither, so it
+     * does not wait for an application version.
      */
     private FeatureLevels wanted(FeatureLevels common) {
         if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {

@@ -39,7 +39,8 @@ public final class Handshake {
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
     private boolean borrows; // Whether another node on this host verifies and records peer storages. Loop only.
-    // Whether the journal shows contact with a peer since the last RestartPoint was set. Loop only.
+    // Whether the journal shows contact with a peer since the last RestartPoint was set. Peers use that point to detect
+    // a stale copy of this node's data directory. Loop only.
     private boolean contactRecorded;
     private volatile FeatureLevels required =
             FeatureLevels.NONE; // This field and the next are written under this object's lock.
@@ -102,8 +103,8 @@ public final class Handshake {
     }
 
     /**
-     * Takes a peer's storage information from another node on this host. That node has already admitted the peer's
-     * host.
+     * Copies a peer's storage information from the catalog's node on this host, which has already completed a handshake
+     * with the peer's host. The members of a hosted group perform no handshake of their own.
      *
      * @param node the peer
      * @param judge the handshake that admitted the peer's host

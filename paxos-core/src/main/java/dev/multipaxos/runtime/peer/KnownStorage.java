@@ -26,13 +26,15 @@ final class KnownStorage {
     private boolean durable; // Whether the peer's storage id is recorded on this node's disk.
     private long bootCount; // The boot count of the peer's latest run that this node has observed.
     private long lifeId; // The id of that run, or 0 if unknown.
-    private long restartToken; // The token of that run's RestartPoint, or 0 if unknown.
+    // The random id of that run's RestartPoint; 0 if unknown.
+    private long restartToken;
     private FeatureLevels levels = FeatureLevels.NONE; // The levels last announced in that run.
     private long instanceId; // The instance id from the last handshake in that run.
     private long position; // The highest position observed in any run.
     // The highest position observed before the latest run. That run cannot start at a lower position.
     private long positionBefore;
-    private boolean noted; // Whether a record was returned for writing.
+    // Whether recordToPersist has returned a record.
+    private boolean noted;
     private long notedBootCount;
     private long notedPosition;
 

@@ -16,10 +16,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Represents the session table as key-value entries, for a state machine that stores them with its own state. Only the
  * entries that a slot changed are reported. Numbers are big-endian. The floor is the lowest sequence number whose
- * result is kept. <table> <caption>Entries</caption> <tr><th>key</th><th>value</th></tr> <tr><td>{@code t}</td><td>log
- * time, 8 bytes</td></tr> <tr><td>{@code s}, session id 8</td><td>the time of last use, the floor, and the place in the
- * order of last use; 8 bytes each</td></tr> <tr><td>{@code a}, session id 8, sequence 8</td><td>the result</td></tr>
+ * result is kept.
+ *
+ * <table>
+ * <caption>Entries</caption>
+ * <tr><th>key</th><th>value</th></tr>
+ * <tr><td>{@code t}</td><td>log time (8 bytes)</td></tr>
+ * <tr><td>{@code s}, session id (8 bytes)</td>
+ *     <td>the time of last use, the floor, and the place in the order of last use (8 bytes each)</td></tr>
+ * <tr><td>{@code a}, session id (8 bytes), sequence number (8 bytes)</td><td>the result</td></tr>
  * </table>
+ *
  * <p>Owned by the apply thread.
  */
 final class SessionEntries {

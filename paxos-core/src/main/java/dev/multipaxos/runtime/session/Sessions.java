@@ -16,9 +16,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated table that makes a command execute at most once, however often it is sent ({@code
- * docs/internals/protocol.md} §10). The table depends only on the log, so it is the same on every member. It uses no
- * clock other than log time, and it iterates over the sessions in the order of last use, which the log determines.
+ * The replicated table that makes a command execute at most once, however often it is sent
+ * ({@code docs/internals/protocol.md} §10). The table depends only on the log, so it is the same on every member. It
+ * uses no clock other than log time (the time given by the batches' timestamps), and it iterates over the sessions in
+ * the order of last use, which the log determines.
  *
  * <p>Owned by the thread that executes the log.
  */
@@ -54,8 +55,8 @@ public final class Sessions {
     private static final int OPENED_PER_SLOT_BITS = 20;
 
     /**
-     * The bit that is set in {@code acknowledgedBelow} of a keep-alive that a leader proposes after an outage. No
-     * sequence number is this large.
+     * After an outage, a leader proposes keep-alives on the clients' behalf. It marks them by setting this bit in their
+     * {@code acknowledgedBelow} field, which normally holds a sequence number. No sequence number is this large.
      */
     private static final long GRACE_BIT = 1L << 62;
 
@@ -251,7 +252,10 @@ public final class Sessions {
         return session.answer(sequence) == null ? Verdict.EXECUTE : Verdict.REPEATED;
     }
 
-    /** {@return whether the predecessor of a command that was just judged is neither executed nor abandoned} */
+    /**
+     * {@return whether the session's previous command is neither executed nor abandoned} Call this right after
+     * {@link #judge}.
+     */
     public boolean awaitsPredecessor(long id, long sequence) {
         Session judged = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");
         return sequence > judged.floor && judged.answer(sequence - 1) == null;

@@ -103,7 +103,7 @@ final class IncomingSnapshot {
         askAgain(nowNanos);
     }
 
-    /** Requests as many chunks as the window allows. */
+    /** Requests further chunks, up to the limit on outstanding requests. */
     void ask(long nowNanos) {
         while (asked < wantedUpTo() && asked - writer.position() < (long) ahead * partBytes) {
             int length = (int) Math.min(partBytes, wantedUpTo() - asked);

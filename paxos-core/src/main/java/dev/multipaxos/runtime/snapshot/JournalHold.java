@@ -4,23 +4,23 @@ import dev.multipaxos.Retention;
 import java.util.ArrayDeque;
 
 /**
- * Limits how much of the journal is retained for members that are receiving a snapshot. Without a limit, the journal
- * would grow indefinitely if a running member caught up more slowly than the log grows. A member that exceeds the limit
- * needs a newer snapshot, so the limit is generous: only a member that is unlikely ever to catch up reaches it. Owned
- * by the event loop.
+ * Limits how much of the journal is retained for members that are receiving a snapshot, and will need the log after
+ * that snapshot next. Without a limit, the journal would grow indefinitely if a running member caught up more slowly
+ * than the log grows. A member that exceeds the limit needs a newer snapshot, so the limit is generous: only a member
+ * that is unlikely ever to catch up reaches it. Owned by the event loop.
  */
 final class JournalHold {
 
-    /** The first of two limits, as a multiple of the journal size that usually remains after truncation. */
+    /** The limit is the larger of two values. The first value is this multiple of the journal's usual maximum size. */
     private static final int TRIMS = 8;
 
     /**
-     * The second limit, as a multiple of the snapshot size. It allows the log to grow a few times faster than a
-     * snapshot is sent. The larger of the two limits applies.
+     * The second value is this multiple of the snapshot size. It allows the log to grow a few times faster than a
+     * snapshot is sent.
      */
     private static final int SNAPSHOTS = 4;
 
-    // The number of Mark entries that are recorded while the journal grows by usualBytesMax (the first limit).
+    // The number of Mark entries that are recorded while the journal grows by usualBytesMax (the first value).
     private static final int MARKS = 16;
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */

@@ -213,7 +213,7 @@ public final class SnapshotJob implements Job {
 
     private boolean isVouchedFor(CapturedState state) {
         if (state.application() instanceof CapturedCheckpoint && store instanceof CheckpointStore) {
-            return true; // A restart never restores a checkpoint, so it needs no test restore.
+            return true; // A restart never restores a checkpoint, so there is no need to wait.
         }
         return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
     }

@@ -131,8 +131,8 @@ final class SnapshotSender {
 
     /**
      * Offers a witness a snapshot that covers this slot. A standalone node takes no snapshot just for the witness,
-     * because it will eventually take one anyway. A group on a host does take one. Until the witness has that snapshot,
-     * its host must copy the group's log each time it compacts its journal.
+     * because it will eventually take one anyway. A group on a host does take one, because waiting is costly there:
+     * until the witness has the snapshot, its host must copy the group's log each time it compacts its journal.
      */
     void onWanted(int to, long fromSlot) {
         try {

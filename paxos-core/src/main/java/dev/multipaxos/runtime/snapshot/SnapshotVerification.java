@@ -7,13 +7,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Tracks the verification period, during which new snapshots are unverified (on trial). An unverified snapshot does not
- * replace the log until it is promoted to a regular snapshot. During the period, the latest promoted snapshot and the
- * log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
- * unverified snapshot. If the node has restored a complete snapshot at startup, the application's code is probably
- * correct. In that case, the period lasts only as long as the log would have been retained anyway. Once the period
- * ends, it does not resume until the node restarts, because later snapshots are as reliable as the snapshot that was
- * promoted. Owned by the event loop.
+ * Protects against a state machine whose {@code restore} cannot read what its {@code writeTo} writes. For some time
+ * after a start, called the verification period, new snapshots count as unverified (on trial). An unverified snapshot
+ * does not replace the log until it is promoted to a regular snapshot. During the period, the latest promoted snapshot
+ * and the log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
+ * unverified snapshot.
+ *
+ * <p>If the node has restored a complete snapshot at startup, the application's code is probably correct. In that case,
+ * the period lasts only as long as the log would have been retained anyway. Once the period ends, it does not resume
+ * until the node restarts, because later snapshots are as reliable as the snapshot that was promoted. Owned by the
+ * event loop.
  */
 final class SnapshotVerification {
     private static final Logger LOG = NodeLog.of(SnapshotVerification.class);

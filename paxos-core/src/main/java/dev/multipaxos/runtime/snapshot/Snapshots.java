@@ -141,8 +141,8 @@ public final class Snapshots {
     }
 
     /**
-     * Promotes the unverified snapshot once the verification period has ended. If the promotion fails, a new snapshot
-     * is taken.
+     * Promotes the unverified snapshot once {@link SnapshotVerification} no longer keeps its predecessor as a fallback.
+     * If the promotion fails, a new snapshot is taken.
      */
     private void settle() {
         SnapshotStore.Id id = taking ? null : snapshotVerification.takeSnapshotToPromote();
@@ -348,7 +348,8 @@ public final class Snapshots {
 
     /** Handles an attempt that was skipped because no command was executed since the last snapshot. */
     public void onUnchanged(long slot) {
-        trim.trim(); // Only promises and ChosenUpTo records have been added to the journal.
+        // Trim anyway, because promises and ChosenUpTo records may have filled the journal.
+        trim.trim();
         served.forEach(call -> call.succeed(slot));
         succeeded();
     }

@@ -291,7 +291,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
-        // Keep the log after the checkpoint. Hashing is slow, so a trim may be due before any receiver asks for it.
+        // Also keep the log after the newest checkpoint. Hashing a checkpoint's files is slow, so a trim may be due
+        // before any receiver has requested the checkpoint.
         long afterCheckpoint = checkpoints == null ? Long.MAX_VALUE : checkpoints.neededSlot();
         return Math.min(sender.lowestNeeded(from), afterCheckpoint >= from ? afterCheckpoint : Long.MAX_VALUE);
     }

@@ -32,8 +32,9 @@ public final class ClusterDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterDiscovery.class);
 
     /**
-     * How long a node listens before it bootstraps. Members that are not listed get this time to connect and so reveal
-     * their cluster. It exceeds the longest default interval between their attempts.
+     * How long a node listens before it bootstraps. The cluster may already exist, with members that are not among the
+     * configured addresses. This time lets such members connect to the node, which shows that the cluster exists. It
+     * exceeds the longest default interval between their connection attempts.
      */
     private static final long LISTEN_NANOS = 2_500_000_000L;
 
@@ -121,7 +122,8 @@ public final class ClusterDiscovery {
     /** {@return the identity; null while the node must wait} */
     @Nullable
     Identity poll(long nowNanos) throws WireException {
-        listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN); // A paused process does not listen.
+        // Time in which the process was paused does not count as listening.
+        listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN);
         polledNanos = nowNanos;
         CompletableFuture<DiscoveryRequests.Outcome> requested = idRequest;
         if (requested != null) {

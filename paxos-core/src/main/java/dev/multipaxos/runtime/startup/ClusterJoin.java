@@ -102,8 +102,9 @@ public final class ClusterJoin {
     }
 
     /**
-     * Chooses the id in the node's certificate, or else an id that the log assigns. If the cluster has no leader or
-     * runs an earlier version, the id is the next free one, which another new node may choose too.
+     * Chooses the node's id: the id in its certificate, or else an id that the cluster assigns through its log. If the
+     * cluster has no leader or runs an earlier version, the id is the next free one, which another new node may choose
+     * too.
      */
     private int chooseId(Transport transport, ClientMessage.Description cluster) throws IOException {
         int certified = settings.transport().certifiedNode();

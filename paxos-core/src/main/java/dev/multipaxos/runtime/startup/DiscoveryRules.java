@@ -23,8 +23,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Decides from one round of responses whether a node with an empty directory bootstraps, joins or waits. Decision 65
- * gives the reasons, and {@code docs/tla/Bootstrap.tla} models the rule for bootstrapping.
+ * Decides from one round of responses whether a node with an empty directory bootstraps, joins or waits.
+ * {@code docs/decisions/0065} gives the reasons, and {@code docs/tla/Bootstrap.tla} models the rule for bootstrapping.
  */
 final class DiscoveryRules {
     sealed interface Decision {}
@@ -148,7 +148,10 @@ final class DiscoveryRules {
                 founders.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
     }
 
-    /** {@return this node's initial id, if the responses prove that the id has never voted; otherwise 0} */
+    /**
+     * {@return the id of the initial member with this node's address, if the responses prove that no node has voted
+     * under that id; otherwise 0}
+     */
     private int unusedFounderId(BootstrapConfig record) {
         int own = 0;
         boolean hasEmptyFounder = false;
@@ -163,7 +166,8 @@ final class DiscoveryRules {
             }
         }
         for (Initialized node : initialized.values()) {
-            // If a member votes, an empty founder may have lost its directory, and with it the record of this id.
+            // If a member already votes, another initial member whose directory is empty may have lost that directory.
+            // The lost directory may have held the only record that this node's id was used.
             if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
                 return 0;
             }

@@ -22,8 +22,8 @@ public final class PositionReport {
     private PositionReport() {}
 
     /**
-     * {@return a page of the positions of the running replicas} The first page includes the catalog. The slot of the
-     * response is the group after which the next page starts, or 0 if this is the last page.
+     * {@return a page of the positions of the running replicas} The first page includes the catalog. The response's
+     * slot field holds the id of the group after which the next page starts, or 0 if this is the last page.
      *
      * @param replicas returns this host's replica of the group with an id; null if it is not running
      */
@@ -54,8 +54,9 @@ public final class PositionReport {
     }
 
     /**
-     * {@return a replica's position} A replica whose group uses zone quorums is never reported as idle, because such a
-     * quorum cannot be expressed as a number of replicas.
+     * {@return a replica's position} For an idle replica, the position includes how many idle replicas form a quorum. A
+     * quorum of zones cannot be expressed as such a number, so a replica whose group uses zone quorums is never
+     * reported as idle.
      */
     static GroupPosition of(int group, Replica replica) {
         Configuration members = replica.register().members();

@@ -1,8 +1,9 @@
 package dev.multipaxos.runtime.host.backup;
 
 /**
- * Keeps the groups that a host leads, and its catalog, from proposing values, so that a backup can find a state that
- * all groups had at one moment. Commands wait in their queues meanwhile. A pause ends by itself. Owned by the loop.
+ * Keeps a host from proposing values in the groups that it leads, including the catalog, so that a backup can find a
+ * state that all groups had at one moment. Commands wait in their queues meanwhile. A pause ends by itself. Owned by
+ * the loop.
  */
 public final class ProposalPause {
     private static final long MILLIS_MAX = 5_000;

@@ -59,12 +59,14 @@ public final class Catalog {
         return groups().stream().anyMatch(group -> group.on(host) != null) && host(host) != null && !isWitness(host);
     }
 
-    /** {@return the highest number that a group, a placement or a change has received} */
+    /**
+     * {@return the highest number that a group, a placement (a group's replica on one host) or a change has received}
+     */
     public int lastNumber() {
         return lastNumber;
     }
 
-    /** {@return whether the catalog has format 2} */
+    /** {@return whether the catalog was upgraded from format 1 to format 2, which also stores zones and roles} */
     public boolean isUpgraded() {
         return upgraded;
     }

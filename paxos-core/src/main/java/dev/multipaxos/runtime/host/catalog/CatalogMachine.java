@@ -33,8 +33,9 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The state machine of the {@link Catalog}. It holds the desired state. The hosts read that state, make the changes
- * that it requires, and report when they have finished ({@code docs/internals/hosts.md}).
+ * The state machine of the {@link Catalog}. It holds the desired state: which groups exist, and on which hosts they
+ * run. The hosts read that state, make the changes that it requires, and report when they have finished
+ * ({@code docs/internals/hosts.md}).
  *
  * <p>Until the command {@link Upgrade}, the catalog has format 1, and hosts of earlier versions may execute the same
  * log. Every command must then have the same effect and the same response, including its text, as in those versions.
@@ -145,9 +146,11 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * Format 1 does not record whether the application has specified a group's size. By default, a group was created on
-     * all hosts if there were fewer than three. A small group that runs on all initial hosts is therefore assumed to
-     * want the default number of replicas. Any other group must have been given its size by the application.
+     * Upgrades the catalog to format 2. Format 2 records whether the application has specified a group's number of
+     * replicas, but format 1 does not, so this method must infer it. By default, a group was created on all hosts if
+     * there were fewer than three hosts. A group that has fewer than three replicas and was created on all initial
+     * hosts is therefore assumed to want the default number. Any other group must have been given its size by the
+     * application.
      */
     private Answer onUpgrade(Upgrade upgrade) {
         if (!catalog.isUpgraded()) {
@@ -328,7 +331,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
 
     /**
      * Cancels a move. The catalog cannot know whether the group's log already contains the move, so it requests another
-     * change, back to the former hosts. The placements of the cancelled move remain until that change is complete.
+     * change, back to the former hosts. The replicas that the cancelled move has added remain until that change is
+     * complete.
      */
     private Answer onCancel(GroupEntry group) {
         if (!group.isMoving()) {

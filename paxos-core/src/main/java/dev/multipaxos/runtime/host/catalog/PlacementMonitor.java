@@ -5,8 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats the {@link PlacementSurvey} when the catalog or the reachable hosts have changed, at most once a second, and
- * logs each problem with zones once.
+ * Checks whether the groups have enough replicas and are spread over the zones ({@link PlacementSurvey}). The check is
+ * repeated when the catalog or the reachable hosts have changed, at most once a second. Each problem that concerns
+ * zones is logged once.
  */
 public final class PlacementMonitor {
 
@@ -53,7 +54,7 @@ public final class PlacementMonitor {
     /**
      * Examines all groups. Only the catalog's apply thread may call this.
      *
-     * @return whether this host must propose a repair
+     * @return whether this host must propose the catalog command {@code Repair}, which moves or adds replicas
      */
     public boolean survey() {
         Inputs now = inputs;

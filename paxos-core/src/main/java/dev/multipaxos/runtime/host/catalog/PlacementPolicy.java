@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * the group's data, and the host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so
  * that every majority includes a full replica.
  *
- * <p>The choice is part of the replicated state machine: a different choice needs a new format of the catalog. Lists of
- * a group's hosts are in ascending order.
+ * <p>Every host must make the same choice, because the choice is part of the catalog's state machine. Changing these
+ * rules therefore needs a new format of the catalog. There are two formats so far, and only format 2 stores the hosts'
+ * zones and roles. Lists of a group's hosts are in ascending order.
  */
 final class PlacementPolicy {
 
@@ -88,8 +89,9 @@ final class PlacementPolicy {
 
     /**
      * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} A host that
-     * was only about to become an additional replica needs no replacement. A group that has grown to the default
-     * size can also shrink back to its initial size, so that a cluster of one or two hosts can replace a host.
+     * was only about to become an additional replica needs no replacement. A group that was created with fewer than
+     * three replicas, and has since grown to that default, may also shrink back to its initial size. This lets a
+     * cluster of one or two hosts replace a host by adding the new host first.
      */
     List<Integer> without(GroupEntry group, int host) {
         List<Integer> others = except(group.hosts(), host);
@@ -134,7 +136,7 @@ final class PlacementPolicy {
 
     /**
      * {@return the hosts for a group after one replica has moved to a host with fewer groups, if there is one} The
-     * replica keeps its role, and does not move to a zone with more replicas of the group.
+     * replica keeps its role (full replica or witness), and does not move to a zone with more replicas of the group.
      */
     List<Integer> evenedOut(GroupEntry group) {
         List<Integer> hosts = group.hosts();

@@ -8,10 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Describes where the placement of the groups falls short. Groups with the same problem share one sentence, which
- * does not name them.
+ * Describes the problems with where the groups run, such as too few replicas, or too many replicas in one zone. Groups
+ * with the same problem share one sentence, which does not name them.
  *
- * @param problems the problems by a key that stays the same while only the affected groups change
+ * @param problems the descriptions of the problems. The key identifies a problem, and does not depend on which groups
+ *     are affected
  * @param isRepairable whether the command {@code Repair} would move a group
  */
 public record PlacementSurvey(Map<String, String> problems, boolean isRepairable) {

@@ -125,8 +125,8 @@ public final class GroupSnapshots implements HostedSnapshots {
     }
 
     /**
-     * Used only for a snapshot received from another member. Such a snapshot is about to be restored, so it is not
-     * verified first.
+     * Used only for a snapshot received from another member. Such a snapshot is about to be restored anyway, so it gets
+     * no test restore first.
      */
     @Override
     public Writer createOnTrial(int group, long slot) {

@@ -218,7 +218,10 @@ public final class GroupStorage implements DurableStorage {
         held.discard(); // Replay must read the new records from the journal.
     }
 
-    /** {@return whether the log is chosen up to a slot, or a node has already used the storage} */
+    /**
+     * {@return whether a restored replica needs no upload} That is the case if its log is chosen up to the slot, or if
+     * a node has already used the storage.
+     */
     public synchronized boolean isSeeded(long slot) {
         return chosenUpTo >= slot || !promised.equals(Ballot.ZERO);
     }
@@ -247,8 +250,9 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // Write the Installed record again, because it invalidates old votes. If corruption destroyed that record,
-            // a surviving ChosenUpTo record would make those votes look chosen.
+            // Write the Installed record again. It states that a snapshot has replaced the earlier slots, and so
+            // invalidates the votes in them. If corruption destroyed that record, a surviving ChosenUpTo record would
+            // make those votes look chosen.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {
@@ -286,8 +290,9 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Stores the requirement only if it contains a refusal (a reason why the group must not run on this host again).
-     * Feature levels need not be stored, because the catalog records the required levels for all groups.
+     * The argument holds the feature levels that are needed to open the storage, and possibly a refusal (a reason why
+     * the group must not run on this host again). It is stored only if it contains a refusal. Feature levels need not
+     * be stored, because the catalog records the required levels for all groups.
      */
     @Override
     public synchronized void require(Bytes few) throws StorageException {

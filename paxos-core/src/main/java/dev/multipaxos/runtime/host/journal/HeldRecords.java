@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 
 /**
- * Buffers the votes, chosen values and corrupt slot ranges that the host finds for one group at startup. They stay in
- * the buffer until the group opens.
+ * Buffers the votes, chosen values and corrupt slot ranges that the host finds for one group when it reads the shared
+ * journal at startup. They stay in the buffer until the group opens.
  */
 final class HeldRecords {
 

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class JournalCompaction {
 
     /**
-     * The next sweep is postponed by this many bytes of journal growth for each byte that the last sweep rewrote.
+     * For each byte that the last sweep rewrote, the journal must grow by this many additional bytes before the next
+     * sweep begins. This limits the share of the writes that sweeps cause.
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 

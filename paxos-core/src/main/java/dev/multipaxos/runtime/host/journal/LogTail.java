@@ -25,7 +25,7 @@ final class LogTail {
 
     private final RequestBudget budget;
     private final List<Kept> records = new ArrayList<>(); // In the order of the journal.
-    private long after; // A slot number. All records of higher slots are in the list.
+    private long after; // The list has all records of the slots after this one.
 
     /** Creates the tail of a log that has no record after the given slot. All tails of a host share the budget. */
     LogTail(RequestBudget budget, long after) {

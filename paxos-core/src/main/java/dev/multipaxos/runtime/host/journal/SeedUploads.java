@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the data that operators upload to the replicas of restored groups. The record that marks the log as chosen is
- * written last, so a replica has either all of its data or counts as having none. The writes run on the storage thread.
+ * written last, so a replica whose upload was interrupted counts as having no data. The writes run on the storage
+ * thread.
  */
 public final class SeedUploads {
 
@@ -43,7 +44,7 @@ public final class SeedUploads {
     }
 
     /**
-     * Queues a part for a replica that has no node yet. Any thread may call this.
+     * Queues a part of the data for a replica that is not running yet. Any thread may call this.
      *
      * @param founding the group's bootstrap configuration
      * @param slot the last slot of the complete data

@@ -132,12 +132,18 @@ public final class SharedJournal {
         return throttle;
     }
 
-    /** {@return the memory budget for small snapshots, which are kept in memory so that they can be appended again} */
+    /**
+     * {@return the memory budget for small snapshots, which are kept in memory so that a compaction of the journal can
+     * append them again}
+     */
     RequestBudget smallSnapshots() {
         return smallSnapshots;
     }
 
-    /** Records that a backup has contacted the host. A group whose log is read then keeps a {@link LogTail}. */
+    /**
+     * Records that a backup has contacted the host. From then on, a group whose log is read keeps its latest records in
+     * memory for the backup ({@link LogTail}).
+     */
     public void expectBackup() {
         isBackedUp = true;
     }

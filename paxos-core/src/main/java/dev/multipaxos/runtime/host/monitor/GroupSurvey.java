@@ -141,8 +141,9 @@ public final class GroupSurvey {
             flag(true, Reason.GROUPS_AWAITING_RESTORE, group.ageSeconds(), group);
             return;
         }
-        // One group that never opens must not keep the host from becoming ready.
-        // While the initial hosts wait for each other, no group may open, and that is reported as its own problem.
+        // A group that is overdue counts as hanging instead of opening, so that one group that never opens does not
+        // keep the host from becoming ready. No group is overdue while the initial hosts wait for each other: no group
+        // may open then, and the wait is reported as a separate problem.
         boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS
                 && catalog.membership().awaitedFounders().isEmpty();
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);
@@ -262,7 +263,8 @@ public final class GroupSurvey {
         GroupStatus status = group.status();
 
         String text = switch (reason) {
-            // Report the root cause. The outer exception quotes the command, which may only be logged.
+            // Report the root cause. The outer exception quotes the command, which may appear in the log output but
+            // must not be sent to clients.
             case GROUPS_STOPPED ->
                 PeerText.oneLine(String.valueOf(
                         status.failure() instanceof StoreFailedException ofStore

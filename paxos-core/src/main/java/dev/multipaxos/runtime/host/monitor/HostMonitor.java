@@ -93,7 +93,10 @@ public final class HostMonitor {
         return survey.status(source.applyThreads(), waitingBytes, source.placementProblems());
     }
 
-    /** Returns the status of the catalog's member, with the values of the host for everything that groups share. */
+    /**
+     * Returns the status of this host's member of the catalog. For resources that all groups share, the status has the
+     * figures of the whole host.
+     */
     private NodeStatus catalogStatus(long waitingBytes) {
         NodeStatus own = catalog.status();
         NodeStatusBuilder status = own.toBuilder()

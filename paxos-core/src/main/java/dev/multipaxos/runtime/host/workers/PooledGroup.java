@@ -19,7 +19,7 @@ public interface PooledGroup extends NodeLog.GroupLogContext {
     /** {@return the thread pool that writes the node's next snapshot} */
     WorkerPool snapshotCrew();
 
-    /** {@return the life cycle that closes the group's state machine; null if the group has no store} */
+    /** {@return the object that closes the group's state machine; null if the group has no store} */
     default @Nullable StoreLifecycle storeLifecycle() {
         return null;
     }

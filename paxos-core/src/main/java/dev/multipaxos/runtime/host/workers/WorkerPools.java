@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * @param smallSnapshots writes the snapshots that are small enough to be stored in the journal instead of a file; this
  *     separate pool keeps them from waiting for a large snapshot
  * @param largeSnapshots writes the other snapshots, and closes and deletes stores
- * @param queries run queries on views
+ * @param queries run queries on views (immutable images of a state machine's state)
  */
 public record WorkerPools(
         WorkerPool apply,
@@ -37,8 +37,9 @@ public record WorkerPools(
             Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
 
     /**
-     * Creates the pools. A hanging apply thread keeps the data directory locked only if it might access stored data: it
-     * is opening a group or restoring a snapshot, or some state machine has its own store.
+     * Creates the pools. If an apply thread hangs during shutdown, the data directory stays locked as long as that
+     * thread might access stored data. That is the case if the thread is opening a group or restoring a snapshot, or if
+     * any state machine has its own store.
      *
      * @param opener the class that opens groups
      */
