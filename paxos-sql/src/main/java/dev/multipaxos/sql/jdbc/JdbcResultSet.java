@@ -114,8 +114,7 @@ final class JdbcResultSet extends ResultSetGetters {
             for (int i = 0; i < labels.size(); i++) {
                 columnsByLabel.putIfAbsent(labels.get(i), i + 1);
             }
-            if (sql.isEmpty()
-                    && labels.size() == 1) { // Applications written for sqlite-jdbc read a key by this label.
+            if (sql.isEmpty() && labels.size() == 1) { // Applications written for sqlite-jdbc read a key by this label.
                 columnsByLabel.putIfAbsent(Outcome.ROWID_LABEL, 1);
             }
         }
