@@ -4,6 +4,7 @@
 #   ./run.sh limits [seconds]
 #   ./run.sh [--what=load|sweep|cold|catchup|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
 #   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
+#   ./run.sh publish | report
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
@@ -13,7 +14,30 @@ case "${1:-}" in
         (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -Dspotless.check.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb -am install)
         exec mvn -q -B package "$@" ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
-    compare) shift # produces the results in docs/performance.md; the machine must be otherwise idle
+    publish) # measures all figures of docs/performance.md; the machine must be otherwise idle
+        out=target/publish
+        rm -rf $out && mkdir -p $out
+        {
+            echo "Measured at commit $(git describe --always --dirty) on $(date +%F). The machine had $(nproc) cores" \
+                "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
+            echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
+                "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
+        } > $out/run.txt
+        run() { part=$1; shift; ./run.sh --results=$out/$part.txt "$@"; }
+        turns='--together --rounds=9 --warmup=12 --settle=0.3 --measure=1'
+        run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
+        run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
+        run aeron --rounds=2 --warmup=35 --measure=6 --steps=w512 paxos aeron:sync=1
+        run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded
+        run failures --what=failover --rounds=5 --window=4.5 paxos
+        run failures --what=failover --rounds=3 --window=7 etcd:connect=any
+        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:cached=true
+        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded
+        cp $out/*.txt published/
+        sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
+        exec ./run.sh report ;;
+    report) set -- report published ../../docs/performance.md ;;
+    compare) shift # longer comparisons with more systems and settings; the machine must be otherwise idle
         part=${1:-}
         case "$part" in
             remote | embedded | ideal | options | reads | sizes | distance | failures) shift ;;
@@ -33,30 +57,28 @@ case "${1:-}" in
         steady='--warmup=20 --settle=1.5 --measure=5'
         case "$part" in
             remote)
-                run $steady "$@" paxos:proved=true ideal aeron:sync=1 zookeeper etcd jraft ratis:warm=40
-                run $steady --steps=w512 "$@" paxos
+                run $steady "$@" paxos ideal aeron:sync=1 zookeeper etcd jraft ratis:warm=40
                 run $steady --steps=r64 "$@" paxos:lease=true
-                run $steady --payload=1024 --steps=w512 "$@" paxos:proved=true ideal aeron:sync=1 jraft ;;
+                run $steady --payload=1024 --steps=w512 "$@" paxos ideal aeron:sync=1 jraft ;;
             embedded)
-                run $steady "$@" paxos:proved=true@embedded ideal@embedded jgroups@embedded jraft@embedded \
+                run $steady "$@" paxos@embedded ideal@embedded jgroups@embedded jraft@embedded \
                     microraft:store=sqlite@allinone
-                run $steady --steps=w512 "$@" paxos@embedded
                 run $steady --steps=r64 "$@" paxos:lease=true@embedded ;;
             ideal)
                 turns='--together --rounds=15 --warmup=30 --settle=0.3 --measure=1'
-                run $turns --steps=w512 "$@" paxos:proved=true paxos:proved=true,codec=own ideal
-                run $turns --steps=w512,w1,r64 "$@" paxos:proved=true@embedded paxos:proved=true,heap=64@embedded \
+                run $turns --steps=w512 "$@" paxos paxos:codec=own ideal
+                run $turns --steps=w512,w1,r64 "$@" paxos@embedded paxos:heap=64@embedded \
                     ideal@embedded jgroups@embedded ;;
-            options) run $steady "$@" paxos:proved=true paxos:proved=true,metrics=true paxos:proved=true,tls=true ;;
+            options) run $steady "$@" paxos paxos:metrics=true paxos:tls=true ;;
             reads)
                 run --warmup=8 --settle=1 --measure=4 --steps=r64 "$@" jraft paxos:lease=true paxos:read=linearizable \
                     paxos:read=quorum paxos:read=age paxos:read=bookmark paxos:read=local \
                     paxos:read=linearizable,replicas=5 paxos:read=quorum,replicas=5 paxos:read=bookmark,replicas=5 ;;
-            sizes) run --what=sweep --measure=2 "$@" paxos:proved=true,warm=22@embedded ideal@embedded jgroups@embedded ;;
+            sizes) run --what=sweep --measure=2 "$@" paxos:warm=22@embedded ideal@embedded jgroups@embedded ;;
             distance)
                 for rtt in 1 20; do
                     run $steady --steps=w512,w1,r64 "$@" \
-                        paxos:proved=true,rtt=$rtt@embedded ideal:rtt=$rtt@embedded jgroups:rtt=$rtt@embedded
+                        paxos:rtt=$rtt@embedded ideal:rtt=$rtt@embedded jgroups:rtt=$rtt@embedded
                 done ;;
             failures)
                 run --what=failover --window=10 "$@" paxos paxos:lan=true zookeeper:connect=any etcd:connect=any ratis
@@ -72,7 +94,7 @@ esac
 disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
 [ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
 # Some systems listen on all addresses, so run them in a network namespace that has only a loopback interface.
-if [ "${1:-}" != table ] && [ "${1:-}" != plot ] && [ "${NETNS:-1}" = 1 ] && unshare -n true 2>/dev/null; then
+if [ "${1:-}" != table ] && [ "${1:-}" != plot ] && [ "${1:-}" != report ] && [ "${NETNS:-1}" = 1 ] && unshare -n true 2>/dev/null; then
     export NETNS=0
     exec unshare -n sh -c 'ip link set lo up && exec "$0" "$@"' ./run.sh "$@"
 fi

@@ -35,6 +35,7 @@ final class ColdStart extends Measurement {
             answered(cluster, started, warmUp, "n");
             double warm = answered(cluster, started, warmUp + settings.number("measure", 8), "ops");
             Map<String, String> row = row(cluster, "cold", round);
+            row.put("term", Long.toString(cluster.term()));
             put(row, "first", first);
             put(row, "early", early);
             put(row, "warm", warm);

@@ -55,8 +55,7 @@ final class Results {
     }
 
     static double median(List<Map<String, String>> rows, String key) {
-        double[] v = values(rows, key);
-        return v.length % 2 == 1 ? v[v.length / 2] : (v[v.length / 2 - 1] + v[v.length / 2]) / 2;
+        return new Rounds(rows).median(Rounds.key(key));
     }
 
     static double min(List<Map<String, String>> rows, String key) {
@@ -69,9 +68,6 @@ final class Results {
     }
 
     private static double[] values(List<Map<String, String>> rows, String key) {
-        return rows.stream()
-                .mapToDouble(row -> Double.parseDouble(row.getOrDefault(key, "NaN")))
-                .sorted()
-                .toArray();
+        return new Rounds(rows).sorted(Rounds.key(key));
     }
 }

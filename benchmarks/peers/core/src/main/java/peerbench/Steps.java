@@ -47,7 +47,7 @@ final class Steps extends Measurement {
         double warm = warmUpSeconds(cluster);
         for (String step : steps()) {
             cluster.loader.ask("load " + step + " 0 " + warm + " -", warm + 60);
-            warm = Math.min(warm, 4);
+            warm = Math.min(warm, Math.max(4, warmUpSeconds(cluster) / 4));
         }
     }
 
@@ -100,10 +100,19 @@ final class Steps extends Measurement {
         put(row, "mbps", (s[1].disk.sectors() - s[0].disk.sectors()) * 512 / 1e6 / seconds);
         put(row, "rssmb", cluster.replicaRss());
         put(row, "othercpu", Math.max(0, (s[1].machineCpu - s[0].machineCpu - cpu - clientCpu) / seconds));
+        s[1].threads.putSince(s[0].threads, ops, row);
+        row.put("term", Long.toString(cluster.term()));
         record(row);
     }
 
-    private record Sample(long nanos, double cpu, double clientCpu, double machineCpu, double allocated, Disk disk) {
+    private record Sample(
+            long nanos,
+            double cpu,
+            double clientCpu,
+            double machineCpu,
+            double allocated,
+            Disk disk,
+            ThreadTimes threads) {
         /**
          * Takes a sample. The load generator is busy and cannot be queried, so it reports its allocated bytes in the
          * output lines that announce the start and end of the measurement. Those bytes are counted only if the load
@@ -119,7 +128,8 @@ final class Steps extends Measurement {
                     c.replicas.contains(c.loader) ? 0 : c.loader.cpuSeconds(),
                     Proc.machineCpuSeconds() - c.relayCpu(),
                     allocated,
-                    Disk.now());
+                    Disk.now(),
+                    new ThreadTimes(c.replicas));
         }
     }
 }

@@ -1,0 +1,171 @@
+package peerbench;
+
+import static peerbench.Rounds.key;
+import static peerbench.Rounds.quantile;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import peerbench.Rounds.Figure;
+import peerbench.ThreadTimes.Job;
+
+/**
+ * Regenerates the tables and the chart of {@code docs/performance.md} from the results of {@code run.sh publish}. On
+ * the page, each table stands between the comments {@code <!-- NAME -->} and {@code <!-- end -->}.
+ */
+final class Report {
+    private static final String REMOTE = "paxos";
+    private static final String EMBEDDED = "paxos@embedded";
+    private static final Figure RATE = key("ops");
+    private static final Figure P50 = key("p50us");
+    private static final Figure JIT = key(Job.JIT.key());
+    private static final Figure CPU = row -> key("cpuusop").applyAsDouble(row) - JIT.applyAsDouble(row);
+    private static final Figure DISK = row -> key("mbps").applyAsDouble(row) * 1e6 / RATE.applyAsDouble(row);
+
+    private final Path directory;
+
+    Report(Path directory) {
+        this.directory = directory;
+    }
+
+    void write(Path page) throws IOException {
+        String text = Files.readString(page);
+        text = replace(text, "run", Files.readAllLines(directory.resolve("run.txt")));
+        text = replace(text, "targets", targets());
+        text = replace(text, "writes", writes());
+        text = replace(text, "failures", failures());
+        text = replace(text, "profile", profile());
+        Files.writeString(page, text);
+
+        Results results = new Results();
+        results.read(directory.resolve("remote.txt"));
+        results.read(directory.resolve("embedded.txt"));
+        Files.writeString(page.resolveSibling("images/performance.svg"), Plots.throughput(results.rows, "w512"));
+    }
+
+    private static String replace(String text, String name, List<String> lines) throws IOException {
+        String begin = "<!-- " + name + " -->\n";
+        int from = text.indexOf(begin);
+        int to = from < 0 ? -1 : text.indexOf("<!-- end -->", from);
+        if (to < 0) {
+            throw new IOException("the page lacks the comments around the table " + name);
+        }
+        return text.substring(0, from) + begin + String.join("\n", lines) + "\n" + text.substring(to);
+    }
+
+    private Rounds rounds(String part, String variant, String step) throws IOException {
+        return Rounds.read(directory.resolve(part + ".txt"), variant, step);
+    }
+
+    private List<String> targets() throws IOException {
+        List<String> table = header("measurement", "compared with", "ratio (quartiles)", "target");
+        String ideal = "ideal@embedded";
+        String jgroups = "jgroups@embedded";
+        compare(table, "writes/s, remote", "remote", "w512", RATE, "ideal", "0.8");
+        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1", "");
+        compare(table, "", "remote", "w512", RATE, "jraft", "");
+        compare(table, "", "remote", "w512", RATE, "etcd", "");
+        compare(table, "writes/s, embedded", "embedded", "w512", RATE, ideal, "0.8");
+        compare(table, "", "embedded", "w512", RATE, jgroups, "");
+        compare(table, "CPU per write, remote", "remote", "w512", CPU, "ideal", "at most 1.3");
+        compare(table, "CPU per write, embedded", "embedded", "w512", CPU, ideal, "at most 1.3");
+        compare(table, "disk bytes per write, remote", "remote", "w512", DISK, "ideal", "at most 1.1");
+        compare(table, "p50 of one write at a time, remote", "remote", "w1", P50, "ideal", "at most 1.15");
+        compare(table, "p50 of one write at a time, embedded", "embedded", "w1", P50, ideal, "at most 1.15");
+        compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal, "0.85");
+        compare(table, "", "embedded", "r64", RATE, jgroups, "");
+        compare(table, "writes in the first 10 s, embedded", "cold", "cold", key("first"), jgroups, "2");
+        compare(table, "writes/s from 13 s to 17 s, embedded", "cold", "cold", key("early"), jgroups, "");
+        return table;
+    }
+
+    private void compare(
+            List<String> table, String title, String part, String step, Figure figure, String other, String target)
+            throws IOException {
+        String own = other.endsWith("@embedded") ? EMBEDDED : REMOTE;
+        double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
+        String ratio = format(
+                "**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
+        table.add(row(title, "`" + other.split("[:@]")[0] + "`", ratio, target));
+    }
+
+    private List<String> writes() throws IOException {
+        List<String> table = header(
+                "system", "writes/s", "p50 / p99 ms", "CPU µs", "JIT µs", "allocated B", "disk B", "one write: p50 / p99 ms");
+        for (String variant : List.of(REMOTE, "ideal", "jraft", "etcd", EMBEDDED, "ideal@embedded", "jgroups@embedded")) {
+            String part = variant.endsWith("@embedded") ? "embedded" : "remote";
+            Rounds busy = rounds(part, variant, "w512");
+            table.add(row(
+                    "`" + variant + "`",
+                    whole(busy.median(RATE)),
+                    latency(busy),
+                    format("%.1f", busy.median(CPU)),
+                    format("%.1f", busy.median(JIT)),
+                    whole(busy.median(key("allocbop"))),
+                    whole(busy.median(DISK)),
+                    latency(rounds(part, variant, "w1"))));
+        }
+        return table;
+    }
+
+    private List<String> failures() throws IOException {
+        List<String> table = header("time until", "system", "ms, median (range)", "target");
+        String failover = "the next write after `kill -9` of the leader";
+        table.add(row(failover, "`paxos`", millis(REMOTE, "failover", "ms"), "200"));
+        table.add(row("", "`etcd`", millis("etcd:connect=any", "failover", "ms"), ""));
+        table.add(row("the first write of a new cluster", "`paxos`", millis(REMOTE, "recovery", "freshms"), "1,500"));
+        table.add(row("the first write after all members were killed", "`paxos`", millis(REMOTE, "recovery", "ms"), ""));
+        table.add(row("the same, with the journal in the page cache", "`paxos`", millis("paxos:cached=true", "recovery", "ms"), ""));
+        table.add(row("a restarted follower has caught up", "`paxos`", millis(EMBEDDED, "catchup", "ms"), ""));
+        return table;
+    }
+
+    private String millis(String variant, String step, String name) throws IOException {
+        double[] times = rounds("failures", variant, step).sorted(key(name));
+        return format("%,.0f (%,.0f–%,.0f)", quantile(times, 0.5), times[0], times[times.length - 1]);
+    }
+
+    private List<String> profile() throws IOException {
+        List<String> table = header(
+                "load", "system", "I/O", "journal", "preallocation", "apply", "caller", "GC", "all: in the kernel");
+        for (String[] load : new String[][] {
+            {"writes, remote", "remote", "w512", ""},
+            {"writes, embedded", "embedded", "w512", "@embedded"},
+            {"reads, embedded", "embedded", "r64", "@embedded"}
+        }) {
+            for (String system : List.of("paxos", "ideal")) {
+                Rounds rounds = rounds(load[1], system + load[3], load[2]);
+                List<String> cells = new ArrayList<>(List.of(system.equals("paxos") ? load[0] : "", "`" + system + "`"));
+                for (Job job : List.of(Job.IO, Job.JOURNAL, Job.PREALLOCATION, Job.APPLY, Job.LOAD, Job.GC)) {
+                    cells.add(format("%.1f", rounds.median(key(job.key()))));
+                }
+                cells.add(format("%.1f", rounds.median(key(ThreadTimes.KERNEL))));
+                table.add(row(cells.toArray(String[]::new)));
+            }
+        }
+        return table;
+    }
+
+    private static String latency(Rounds rounds) {
+        return format("%.2f / %.1f", rounds.median(P50) / 1e3, rounds.median(key("p99us")) / 1e3);
+    }
+
+    private static String whole(double value) {
+        return Double.isNaN(value) ? "–" : format("%,.0f", value);
+    }
+
+    private static List<String> header(String... titles) {
+        return new ArrayList<>(List.of(row(titles), "|---".repeat(titles.length) + "|"));
+    }
+
+    private static String row(String... cells) {
+        return "| " + String.join(" | ", cells) + " |";
+    }
+
+    private static String format(String pattern, Object... values) {
+        return String.format(Locale.ROOT, pattern, values);
+    }
+}
