@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -72,7 +73,7 @@ class ClosedLeadersTest {
                 Cluster.await(() -> follower.status().peers().connected().size() == 2);
             }
 
-            cluster.transports.get(SteadyLeader.LEADER).close();
+            requireNonNull(cluster.transports.get(SteadyLeader.LEADER)).close();
 
             assertThat(cluster.node(3).propose(1L).join()).isEqualTo(3);
         }
