@@ -46,6 +46,8 @@ public final class PeerLink {
      * reasons are logged every time.
      */
     private static final int REASONS_MAX = 16;
+    /** A connection is stable once it has lasted this many times the initial backoff. */
+    private static final int STABLE_FACTOR = 4;
 
     /** The resources that the links of one transport share. */
     public record Shared(
@@ -265,6 +267,18 @@ public final class PeerLink {
         }
     }
 
+    /**
+     * {@return whether the last connection lasted long enough to reset the backoff} The threshold is short. Otherwise,
+     * repeated resets would raise the backoff above the election timeout, and the followers would depose a healthy
+     * leader. A peer that closes every connection at once still causes a growing backoff.
+     */
+    private boolean wasStable() {
+        long threshold = Math.min(
+                STABLE_FACTOR * shared.options().reconnectMin().toNanos(),
+                shared.options().reconnectMax().toNanos());
+        return shared.loops().nanoTime() - admittedNanos > threshold;
+    }
+
     private long backOffNanos() {
         long min = shared.options().reconnectMin().toNanos();
         long max = shared.options().reconnectMax().toNanos();
@@ -392,10 +406,8 @@ public final class PeerLink {
         public void onClosed(Channel ended, boolean wasAdmitted) {
             writeQueue.disconnected(ended);
             channel = null;
-            if (wasAdmitted
-                    && shared.loops().nanoTime() - admittedNanos
-                            > shared.options().reconnectMax().toNanos()) {
-                failures = 0; // The connection was stable, so reset the backoff.
+            if (wasAdmitted && wasStable()) {
+                failures = 0;
             }
             scheduleReconnect(backOffNanos());
             if (!wasAdmitted) {

@@ -100,6 +100,23 @@ class PeerReconnectTest implements Transport.Receiver {
         runUntilAttempts(1, ofMillis(21));
     }
 
+    /** A growing delay would soon exceed the election timeout, and the followers would depose a healthy leader. */
+    @Test
+    void repeated_resets_of_working_connections_do_not_increase_the_delay() {
+        listen(PeerReconnectTest::admit);
+        start(OPTIONS);
+
+        for (int round = 0; round < RECONNECTS; round++) {
+            loop.runUntil(() -> connected == 1, ofMillis(25));
+            loop.runFor(ofMillis(100));
+            network.resetAll();
+            loop.runUntil(() -> connected == 0, ofMillis(1));
+        }
+
+        assertThat(network.attempts).hasSize(RECONNECTS);
+        assertThat(exits).isZero();
+    }
+
     /** Connects to the peer, changes how the peer treats later connections, and resets the first connection. */
     private void loseConnectionAfter(Runnable change) {
         listen(PeerReconnectTest::admit);
