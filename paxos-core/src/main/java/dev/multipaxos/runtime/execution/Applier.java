@@ -557,7 +557,7 @@ public final class Applier implements Job {
         installed = executed;
         keptUpTo = executed;
         runWaiting();
-        mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.turn
+        mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.deliverEvents
         publish();
     }
 

@@ -203,7 +203,7 @@ final class SnapshotMutants {
                                 "INSTALLED_TOLD_TOO_LATE",
                                 "the event loop sees the executed slot of a snapshot before it is notified"
                                         + " of the installation",
-                                "mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.turn",
+                                "mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.deliverEvents",
                                 "run(() -> mailbox.add(new Installed(restored))); handOver();")
                         .foundBy(
                                 "runtime.ApplierTest.the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot"),
