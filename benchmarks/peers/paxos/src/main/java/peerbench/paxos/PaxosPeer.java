@@ -157,7 +157,7 @@ public final class PaxosPeer implements Peer {
         }
         PaxosClient<Bytes, Long> client = builder.start();
         Freshness freshness = freshness(env);
-        client.propose(Bytes.utf8("first")).join(); // Wait until the cluster serves this client.
+        client.propose(Bytes.utf8("first"), Duration.ofMinutes(2)).join(); // Wait until the cluster has started.
         return new Client() {
             @Override
             public void write(byte[] command, Done done) {
