@@ -61,8 +61,8 @@ final class GroupsSteps {
     }
 
     /**
-     * Collects the outcomes of the requests that have completed since this method was last called. If a process exits
-     * before it reports its outcomes, those outcomes are lost.
+     * Collects, from each process, the outcomes of the requests that have completed since this method was last called.
+     * If a process exits before this call, its outcomes are lost.
      */
     private void tally(Map<String, String> row) throws Exception {
         List<Map<String, String>> tallies = cluster.askAll("tally");
@@ -127,8 +127,8 @@ final class GroupsSteps {
         double warmUp = plan.number("warmup") / (warm ? 4 : 1);
         warm = true;
         allow(warmUp + plan.number("measure"));
-        // Leadership moves under load, so the load is periodically redistributed to the current leaders. The last
-        // redistribution happens just before the measurement.
+        // Each process writes to the groups that it leads. Leaders change under load, so the warm-up periodically
+        // reassigns the groups to the processes. The last reassignment happens just before the measurement.
         double lead = Math.min(1, warmUp);
         for (double until = now() + warmUp - lead; now() < until; ) {
             begin(groups);

@@ -20,7 +20,7 @@ public final class Maps implements Comparison {
      */
     private static final double DRIVER_SECONDS = 15;
 
-    /** The warm-up time of a step if the cluster has already been warmed up. */
+    /** The warm-up time of a step (one measurement) if the cluster has already been warmed up. */
     private static final double SETTLE_SECONDS = 2;
 
     private Maps() {}
@@ -120,9 +120,9 @@ public final class Maps implements Comparison {
     }
 
     /**
-     * Measures transfers with and without an {@link Auditor} that reads views concurrently. The first and fourth runs
-     * have no auditor, and the second and third runs have one. With this order, a gradual drift in the transfer rate
-     * favours neither case.
+     * Measures transfers with and without an {@link Auditor} that concurrently reads views (consistent snapshots of the
+     * map). The first and fourth runs have no auditor, and the second and third runs have one. With this order, a
+     * gradual drift in the transfer rate favours neither case.
      */
     private static void views(Visit visit, RangesBank bank) throws Exception {
         int clients = visit.plan.mostClients();

@@ -30,7 +30,10 @@ final class Split {
     private static final int CLIENTS = 8;
     private static final long PERIOD_NANOS = 40_000_000;
 
-    /** How long to keep measuring after the split returns. Delayed or misrouted requests may still be running then. */
+    /**
+     * How long to keep measuring after the split returns. Requests that the split has delayed or misrouted may still be
+     * running then.
+     */
     private static final long AFTERMATH_NANOS = 500_000_000;
 
     private record Call(long beginNanos, long endNanos, boolean hasFailed) {}

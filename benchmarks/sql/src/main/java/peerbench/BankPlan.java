@@ -19,7 +19,7 @@ record BankPlan(
         int rounds,
         Path results) {
 
-    /** One measurement within a round. */
+    /** One measurement of a bank. Each round of the benchmark repeats all steps. */
     record Step(int clients, Workload workload) {}
 
     private static final Map<String, String> DEFAULTS =

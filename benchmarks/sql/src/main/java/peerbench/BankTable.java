@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Prints medians over the rounds. */
+/** Prints a table with the median result of each measurement, taken over all rounds of the benchmark. */
 final class BankTable {
     private static final int WARM_JIT_PERCENT = 5;
 

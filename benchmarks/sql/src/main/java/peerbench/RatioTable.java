@@ -8,9 +8,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Prints each system's results relative to PostgreSQL, and its throughput under {@link Workload#HOT} relative to {@link
- * Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table shows the median and the
- * quartiles over the rounds.
+ * Prints each system's results relative to PostgreSQL, and its throughput under {@link Workload#HOT} relative to its
+ * throughput under {@link Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table
+ * shows the median and the quartiles over the rounds.
  */
 final class RatioTable {
     private static final String BASELINE = "postgresql";
@@ -90,7 +90,10 @@ final class RatioTable {
                 target));
     }
 
-    /** Returns a value for each round. A results file can hold several runs, so the key also identifies the run. */
+    /**
+     * Returns the value of the column {@code key} in each round. A results file can hold several runs of the benchmark,
+     * so the keys of the returned map identify both the run and the round.
+     */
     private Map<String, Double> byRound(String variant, String clients, String key) {
         Map<String, Double> values = new HashMap<>();
         for (Map<String, String> row : rows) {

@@ -78,8 +78,8 @@ final class Transfers {
             Usage before = Usage.now();
             phase = Phase.MEASURED;
             letRun(ended, measuredSeconds);
-            // Sampling the resource usage takes time. Each phase begins when a sample ends, so the transfers and the
-            // usage are measured over periods of equal length.
+            // Sampling the resource usage takes time. The counting of transfers starts just after the first sample and
+            // stops just after the second, so transfers and usage are measured over periods of equal length.
             all.usage = Usage.now().since(before);
             phase = Phase.OVER;
             for (int i = 0; i < clients; i++) {

@@ -37,7 +37,8 @@ final class Visit {
     }
 
     /**
-     * Runs transfers, checks the balances and returns the row. The suffix is appended to the system's name in the row.
+     * Runs transfers, checks the balances and returns the result row. The suffix is appended to the system's name in
+     * the row.
      */
     Map<String, String> step(String suffix, int clients, double warmUpSeconds, double seconds) throws Exception {
         return step(suffix, Workload.SPREAD, clients, warmUpSeconds, seconds);

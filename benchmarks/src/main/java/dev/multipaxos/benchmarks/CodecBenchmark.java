@@ -57,8 +57,8 @@ public class CodecBenchmark {
     }
 
     /**
-     * Encodes the head of an {@code Accept} frame. The frame's body is the value of 4,096 bytes, which is shared
-     * instead of copied and is not encoded here.
+     * Encodes the head (header) of an {@code Accept} frame. The frame's body is the proposed value of 4,096 bytes. The
+     * body needs no encoding, because the frame refers to the value instead of copying it.
      *
      * @return the head
      */

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A group of replicas and their drivers, all running on the caller's thread. The journal stores no data and reports
- * every write as durable immediately. The network is a queue. Only the cost of the protocol remains.
+ * A group of replicas, all running on the caller's thread. Each replica has a {@link Driver}, which connects it to the
+ * journal and the network. The journal stores no data and reports every write as durable immediately. The network is a
+ * queue. Only the cost of the protocol remains.
  */
 public final class CoreGroup {
 
@@ -129,8 +130,8 @@ public final class CoreGroup {
 
     private void deliverAll() {
         while (!network.isEmpty()) {
-            // A node handles its consecutive messages in one turn, as a real node does with the messages in its input
-            // queue.
+            // Consecutive messages for the same node are handled in one turn, just as a real node handles all messages
+            // in its input queue in one turn.
             int to = network.getFirst().to();
             Node node = nodes.get(to - 1);
             for (Parcel next = network.peek(); next != null && next.to() == to; next = network.peek()) {
