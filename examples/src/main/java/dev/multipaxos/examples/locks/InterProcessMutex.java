@@ -60,7 +60,7 @@ public final class InterProcessMutex {
         return false;
     }
 
-    /** {@return whether the lock is held, and the cluster has confirmed that within the last 10 s} */
+    /** {@return whether this instance holds the lock, as confirmed by the cluster within the last 10 s} */
     public boolean isHeld() {
         return place != null && place.isFirst();
     }

@@ -43,7 +43,7 @@ public final class LeaderLatch implements AutoCloseable {
         }
     }
 
-    /** {@return whether this process is the leader, and the cluster has confirmed that within the last 10 s} */
+    /** {@return whether this process is the leader, as confirmed by the cluster within the last 10 s} */
     public boolean hasLeadership() {
         return place.isFirst();
     }

@@ -33,8 +33,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     static final Duration LEASE = Duration.ofSeconds(10);
 
     /**
-     * If a {@code SERVED} query (which asks who is first in a line) has this value as its number, the reply also
-     * contains a fencing token, in its {@code item} field.
+     * A {@code SERVED} query asks which place is first in a line. If the query's {@code number} field has this value,
+     * the reply also contains a fencing token, in its {@code item} field.
      */
     static final long WITH_TOKEN = 1;
 
@@ -80,15 +80,17 @@ public final class LockService implements StateMachine<Request, Reply> {
     public Reply query(Request request) {
         SortedMap<Long, Entry> all = all(request);
         return switch (request.kind()) {
-            case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey()); // This never decreases.
+            // An empty line reports the next number to be assigned, so that the reply never decreases.
+            case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey());
             case NEXT -> Reply.of(free(all));
             default -> throw new IllegalArgumentException(request.kind() + " is a command, and no query");
         };
     }
 
     /**
-     * Uses the name of the line or queue as the topic of a request. A change to one lock therefore does not affect the
-     * clients that watch other locks.
+     * Uses the name of the line or queue as the topic of a request. After a command, the library re-evaluates only the
+     * watches that have the command's topic. A change to one lock therefore does not affect the clients that watch
+     * other locks.
      */
     @Override
     public String topic(Request request) {

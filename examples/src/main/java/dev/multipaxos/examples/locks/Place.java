@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
- * effectively never time out. If they could time out, the client might have a place without knowing it, and that place
- * would block all later waiters.
+ * effectively never time out. After a timeout, the client would not know whether it has a place. It might have one
+ * without using it, and that place would block all later waiters.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
 final class Place implements AutoCloseable {
@@ -125,7 +125,7 @@ final class Place implements AutoCloseable {
         return gone;
     }
 
-    /** {@return whether this place is first in line, and the cluster has confirmed that recently} */
+    /** {@return whether this place is first in line, as recently confirmed by the cluster} */
     boolean isFirst() {
         return !turn.isCompletedExceptionally() && turn.getNow(false) && !gone.isDone() && !left && hasLease();
     }

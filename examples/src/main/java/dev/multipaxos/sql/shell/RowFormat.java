@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
 
 /** Prints the rows of a statement. */
 enum RowFormat {
-    /** Aligned columns. The widths are those of the first rows, so a large result is not held in memory. */
+    /**
+     * Aligned columns. The column widths are computed from the first rows only, so that a large result need not be held
+     * in memory.
+     */
     TABLE {
         @Override
         void print(Cursor rows, PrintWriter out) {

@@ -16,7 +16,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/** Pods with machine certificates, and a client that is configured with the addresses of the initial pods. */
+/**
+ * A set of pods, and a client that is configured with the addresses of the initial pods. Each pod has a TLS certificate
+ * that contains a DNS name instead of a node id.
+ */
 final class StatefulSet implements AutoCloseable {
     private final Path directory;
     private final String sharingOption;

@@ -57,9 +57,10 @@ class StatefulSetIT {
         return LongStream.range(FIRST_SEED, FIRST_SEED + Integer.getInteger("statefulset.runs", 1));
     }
 
+    /** Kills pods, wipes a volume and adds pods, in random order, and then restarts the pods one by one. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void pods_recover_grow_and_roll_unattended_and_lose_no_acknowledged_write(long seed) throws Exception {
+    void pods_recover_unattended_and_lose_no_acknowledged_write(long seed) throws Exception {
         System.out.println("# seed " + seed + " runs in " + directory);
         SplittableRandom random = new SplittableRandom(seed);
         try (StatefulSet set = threePods();

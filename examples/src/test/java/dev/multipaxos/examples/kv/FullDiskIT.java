@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Fills the real file systems of running servers, and then frees the space again. */
 class FullDiskIT {
     private static final int FILE_SYSTEM_MIB = 128;
-    // less free space than four 4 MiB segments need, so the server rejects writes
+    // The free space to leave. A server rejects writes if it has no room for four journal segments of 4 MiB.
     private static final long LEFT_BYTES = 6 << 20;
     private static final int OUTSTANDING = 2;
     private static final int MORE = 500;

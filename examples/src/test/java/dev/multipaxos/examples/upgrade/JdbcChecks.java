@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 
 /**
- * Uses the database of a {@link SqlService} through JDBC, which can write only after an upgrade has switched the
- * database to format 2 of its log commands.
+ * Uses the database of a {@link SqlService} through JDBC. Writes through JDBC need format 2 of the database's log
+ * commands, so they are refused until an upgrade has switched the database to that format.
  */
 final class JdbcChecks {
     private final DataSource source;
@@ -38,7 +38,10 @@ final class JdbcChecks {
                 "CREATE TRIGGER count_steps AFTER INSERT ON step BEGIN UPDATE tally SET steps = steps + 1; END");
     }
 
-    /** Keeps the write lock busy while a task runs. Each transaction changes the same row as the trigger. */
+    /**
+     * Writes without a pause while a task runs, to keep the database's write lock busy. Each write updates the row that
+     * the trigger of {@link #createTrigger} also updates.
+     */
     void writeWithoutPauseDuring(Runnable task) throws SQLException {
         CompletableFuture<?> running = CompletableFuture.runAsync(task);
         long writes = 0;

@@ -25,7 +25,8 @@ final class MixedCluster {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int MORE = 25;
-    // A journal segment is full after two lanes have each written this many padded commands.
+    // The number of further commands to wait for in each lane of a Service. These commands are padded, so that this
+    // many commands in each of two lanes fill a journal segment.
     private static final int MORE_OF_A_SERVICE = 5;
     private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
 

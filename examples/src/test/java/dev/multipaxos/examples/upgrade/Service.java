@@ -22,7 +22,7 @@ interface Service {
     Duration DEADLINE = Duration.ofSeconds(90);
     Timing TIMING = Timing.defaults().withCallDeadline(DEADLINE);
 
-    /** Trims the journal immediately after a snapshot. */
+    /** With these settings, a member trims its journal immediately after each snapshot. */
     Retention RETENTION = Retention.defaults().withKeepBytes(0).withUnprovedBytes(0);
 
     /** Starts an initial member. */

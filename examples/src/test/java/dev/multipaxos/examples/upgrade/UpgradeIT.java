@@ -96,9 +96,9 @@ class UpgradeIT {
     }
 
     /**
-     * Two initial members spell localhost in their addresses in ways that the current version normalizes. The journal
-     * of one member is corrupted before its upgrade, and that member recovers the lost data from its peers. Snapshots
-     * are sent in both directions between the versions.
+     * The test also covers three special cases. The addresses of two initial members use spellings of localhost that
+     * the current version normalizes. The journal of one member is corrupted before its upgrade, and that member
+     * recovers the lost data from its peers. Snapshots are sent in both directions between the versions.
      */
     @ParameterizedTest
     @MethodSource("versions")
@@ -142,7 +142,8 @@ class UpgradeIT {
         cluster.start(3, earlier(version));
         cluster.startClient("now", 4, today(version));
         cluster.awaitMore();
-        // member 3 may be the leader, and a joining node cannot follow a leader of the earlier version
+        // Restart member 3 in case it is the leader, because a joining node cannot follow a leader that runs the
+        // earlier version.
         cluster.member(3).kill();
         cluster.awaitMore();
         cluster.start(3, earlier(version));
@@ -259,9 +260,9 @@ class UpgradeIT {
     }
 
     /**
-     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, and is then
-     * rolled back. It is upgraded again after the other members. That last upgrade switches the SQL database to format
-     * 2 of its log commands.
+     * Throughout the test, clients of both versions write, and so do the members themselves. Member 1 is upgraded
+     * first, and is then rolled back. It is upgraded again after the other members. That last upgrade switches the SQL
+     * database to format 2 of its log commands.
      */
     @ParameterizedTest
     @MethodSource("versionsWithServices")

@@ -141,7 +141,7 @@ class SqlCommandTest {
     }
 
     @Test
-    void foreign_keys_are_off_only_in_a_file_that_is_read() throws IOException {
+    void foreign_keys_are_off_only_while_dot_read_runs_a_script() throws IOException {
         Path script = Files.writeString(
                 directory.resolve("tree.sql"),
                 "CREATE TABLE tree(id INTEGER PRIMARY KEY, up REFERENCES tree); INSERT INTO tree VALUES(1, 9) RETURNING up");
@@ -153,8 +153,9 @@ class SqlCommandTest {
         assertThat(output.err()).contains("FOREIGN KEY constraint failed");
     }
 
+    /** One file is exported from a running cluster, and another from a backup of that cluster. */
     @Test
-    void exports_of_a_cluster_and_of_its_backup_start_new_clusters() throws IOException {
+    void a_new_cluster_can_import_an_exported_database() throws IOException {
         String export = directory.resolve("export.db").toString();
         String fromBackup = directory.resolve("from-backup.db").toString();
         Path backup = directory.resolve("backup.paxos");

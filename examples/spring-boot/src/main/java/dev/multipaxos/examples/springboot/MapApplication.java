@@ -12,7 +12,8 @@ public class MapApplication {
     /**
      * Starts the application.
      *
-     * @param args Spring's arguments, for example {@code --map.node=1}
+     * @param args Spring's arguments, for example {@code --map.node=1}, which selects this process's member id.
+     *     {@code application.properties} derives the data directory and the HTTP port from that id
      */
     public static void main(String[] args) {
         SpringApplication.run(MapApplication.class, args);

@@ -25,8 +25,8 @@ final class Audit {
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        // Run this check first. The transaction below would release any keys that a dead client's transaction still
-        // locks, so a later check would not find those keys.
+        // First check that the transactions of killed clients have left no keys locked. The transaction below would
+        // release such keys, and would thereby hide the problem.
         awaitIdle();
         Books.Closing closing =
                 conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * The ledger's data, stored in the transactional map ({@link Ranges}). The data consists of the accounts and a transfer
- * counter for each teller. Thread-safe.
+ * counter for each teller (a client thread that makes transfers). Thread-safe.
  */
 final class Books {
     static final int ACCOUNTS = 1_000;
@@ -66,13 +66,14 @@ final class Books {
             }
             return true;
         });
-        // Put the counters in their own range, so that even the first transfer spans two ranges.
+        // Put the counters in their own range. A transfer changes both accounts and a counter, so even the first
+        // transfer then spans two ranges.
         ranges.split(counters, "");
     }
 
     /**
-     * Moves an amount and increments the teller's counter. The ranges check and change the balances during the commit,
-     * so the transaction reads nothing.
+     * Moves an amount and increments the teller's counter. The transaction reads nothing. Instead, the servers check
+     * and change the balances during the commit.
      *
      * @return false if the balance is too low, in which case nothing has changed
      */

@@ -179,8 +179,8 @@ final class DiskScenario {
     }
 
     /**
-     * {@return the violations in the restored accounts and counters} {@code before} and {@code after} hold each
-     * teller's number of transfers before and after the backup.
+     * {@return the violations in the restored accounts and counters} {@code before} and {@code after} hold the number
+     * of transfers that each teller (client thread) had made before and after the backup.
      */
     static List<String> checkRestored(Books.Closing restored, Map<String, Long> before, Map<String, Long> after) {
         List<String> wrong = new ArrayList<>();
@@ -232,7 +232,7 @@ final class DiskScenario {
         }
     }
 
-    /** Waits for one split at a time, because many may be queued. */
+    /** Waits for one range split at a time, so that the timeout applies to each split. Many splits may be queued. */
     private void awaitSplits() throws InterruptedException {
         while (isSplitting()) {
             int count = monitor.ranges().size();

@@ -22,8 +22,8 @@ public final class LedgerClient {
     private static final int TELLERS_MAX = 24;
     private static final int AMOUNT_MAX = 100;
 
-    // One in this many transfers uses the hot account, which is the most used account. Transactions that span ranges
-    // lock that account's key, so they have to take turns.
+    // One in this many transfers uses the hot account, which is the most used account. A transaction that spans several
+    // key ranges locks its keys, so such transactions have to take turns at the hot account.
     private static final int HOT_ONE_IN = 20;
 
     // One in this many transfers reads the balances before it writes them.

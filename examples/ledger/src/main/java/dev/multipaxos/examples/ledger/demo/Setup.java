@@ -30,8 +30,8 @@ record Setup(int hosts, int rate, long dataBytes) {
     }
 
     /**
-     * {@return how long the rate of {@link #splitCallsPerSecond} must last before a range splits} The number of ranges
-     * can double in this time.
+     * {@return how long the rate of {@link #splitCallsPerSecond} must last before a range splits} Every range may split
+     * once in this time, which doubles the number of ranges.
      */
     Duration splitAfter() {
         return Duration.ofSeconds(rate > 100 ? 6 : 1);

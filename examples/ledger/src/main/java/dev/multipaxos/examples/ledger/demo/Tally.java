@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Counts the transfers that the tellers report, and compares these counts with the transfer counters that the ledger
- * stores for the tellers. Thread-safe.
+ * Counts the transfers that the tellers (the threads of the client processes) report, and compares these counts with
+ * the transfer counters that the ledger stores for the tellers. Thread-safe.
  */
 final class Tally {
 

@@ -68,8 +68,9 @@ class LedgerTest {
         assertThat(tail.newLines()).isEmpty();
     }
 
+    /** Also checks that a declined transfer counts when the longest transfer is determined. */
     @Test
-    void a_declined_transfer_must_not_be_applied_and_its_duration_counts() {
+    void a_declined_transfer_must_not_be_applied() {
         Tally tally = tally("BEGUN a", "DECLINED a 70", "BEGUN a", "ACKNOWLEDGED a 5");
         assertThat(tally.open()).isZero();
         assertThat(tally.differences(Map.of("a", 2L))).hasSize(1);
