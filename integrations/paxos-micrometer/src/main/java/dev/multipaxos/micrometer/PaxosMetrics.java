@@ -29,7 +29,7 @@ import java.util.function.BiConsumer;
  */
 public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
-    /** Registers the meters. For each step, it adds an action that undoes the step to the given list. */
+    /** Registers the meters in a registry. It also fills the given list with the actions that undo the registration. */
     private final BiConsumer<MeterRegistry, List<Runnable>> binder;
 
     private final CompletableFuture<Integer> assignedId;

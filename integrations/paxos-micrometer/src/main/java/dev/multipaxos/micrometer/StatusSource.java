@@ -9,10 +9,10 @@ import io.micrometer.core.instrument.Clock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The status that the gauges of a node or a host read. Thread-safe. */
+/** Supplies the status of a node or a host to its gauges. Thread-safe. */
 sealed interface StatusSource {
 
-    /** {@return the status of the node, or {@link HostStatus#catalog}} */
+    /** {@return the status of the node; for a host, {@link HostStatus#catalog}} */
     NodeStatus status();
 
     NodeHealth health();

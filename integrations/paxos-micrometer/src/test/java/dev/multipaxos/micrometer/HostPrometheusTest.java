@@ -107,8 +107,9 @@ class HostPrometheusTest {
         }
     }
 
+    /** The queries return data, idle hosts raise no alert, and stopping hosts raises the expected alerts. */
     @Test
-    void all_queries_return_data_and_idle_hosts_raise_no_alert_until_hosts_stop(@TempDir Path directory)
+    void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory)
             throws IOException {
         Path program = program("prometheus");
         LocalNetwork network = new LocalNetwork(1);

@@ -38,8 +38,8 @@ final class Cursor implements Spliterator<KeyValue> {
         version = -1; // The new iterator has to seek.
         byte[] from = range.from();
         byte[] before = range.before();
-        // If the application has set a prefix extractor, only a total-order seek returns the same rows on every member.
-        // Otherwise the rows would depend on each member's compactions.
+        // Use a total-order seek, so that every member gets the same rows. If the application has set a RocksDB prefix
+        // extractor, the rows that an ordinary seek finds depend on each member's compactions.
         ReadOptions options = own(new ReadOptions()).setTotalOrderSeek(true);
         if (from != null) {
             options.setIterateLowerBound(own(new Slice(from)));

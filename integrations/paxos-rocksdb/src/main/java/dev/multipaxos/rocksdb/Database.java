@@ -57,7 +57,8 @@ final class Database implements AutoCloseable {
                 .toList();
         DBOptions general = options.general().setCreateIfMissing(mode == Mode.CREATE);
         if (mode == Mode.READ_ONLY) {
-            // Verifying a checkpoint must not double the number of files that the process has open.
+            // This mode is used to verify a checkpoint, which has as many files as the live database. Without a limit,
+            // the verification would double the number of files that the process has open.
             general.setMaxOpenFiles(32);
         }
         this.db = mode == Mode.READ_ONLY
@@ -115,7 +116,10 @@ final class Database implements AutoCloseable {
         return families.keySet();
     }
 
-    /** An undeclared family is refused even if it exists, because it may not exist on the other members. */
+    /**
+     * Returns a column family that {@link RocksStore#withFamilies} has declared. An undeclared family is refused even
+     * if it exists here, because it may not exist on the other members.
+     */
     ColumnFamilyHandle family(String name) {
         if (!store.families().contains(name)) {
             throw new IllegalArgumentException("the column family \"" + name + "\" is not one of " + store.families()

@@ -104,9 +104,10 @@ final class DatabaseOptions implements AutoCloseable {
     }
 
     /**
-     * By default, closing a view makes RocksDB rewrite each file of the bottom level that still has sequence numbers.
-     * The first query would therefore rewrite an imported database on every member. The members would then have no file
-     * in common, so a snapshot transfer could not skip any file.
+     * Returns options that keep RocksDB from rewriting the files in its bottom level. By default, RocksDB rewrites each
+     * such file that still has sequence numbers when a RocksDB snapshot is released. Every query releases a snapshot
+     * when it closes its view, so the first query would rewrite an imported database on every member. The members would
+     * then have no file in common, so a snapshot transfer could not skip any file.
      */
     private static ColumnFamilyOptions withStableBottomLevel() {
         Properties option = new Properties(); // The Java API has no setter for this option.

@@ -23,14 +23,18 @@ import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
 
 /**
- * An open {@link RocksRangeStore}. All rows are in one column family, whose write buffers RocksDB flushes in order, so
- * a crash loses only the latest writes. Thread-safe: a call after {@link #close} fails without touching native memory.
+ * An open {@link RocksRangeStore}. All rows are in one column family. RocksDB flushes the write buffers of a family in
+ * order, so a crash loses only the latest writes. Thread-safe: a call after {@link #close} fails without touching
+ * native memory.
  */
 final class RangeDatabase implements RangeStore.Open {
 
     private static final int PAGE_BYTES = 128 << 10;
 
-    /** A flush starts after this delay, because all ranges of a host usually request one at about the same time. */
+    /**
+     * All ranges of a host usually request a flush at about the same time. A flush starts after this delay, so that one
+     * flush serves all those requests.
+     */
     private static final long FLUSH_DELAY_MILLIS = 20;
 
     private static final long COMPACTION_PAUSE_MILLIS = 500;

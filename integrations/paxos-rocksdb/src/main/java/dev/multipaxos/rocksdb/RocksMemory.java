@@ -21,7 +21,10 @@ public final class RocksMemory {
     /** The budget of all stores that were not given their own budget. */
     static final RocksMemory DEFAULT = of(256L << 20);
 
-    /** The unit in which the write buffer of a group grows. RocksDB's default of 1 MiB is too much for many groups. */
+    /**
+     * The unit in which the write buffer of a group's database grows. RocksDB's default of 1 MiB would use too much
+     * memory on a host that runs many groups.
+     */
     static final int SMALL_ARENA_BYTES = 8 << 10;
 
     private static final long BYTES_MIN = 8 << 20;
@@ -78,9 +81,10 @@ public final class RocksMemory {
     }
 
     /**
-     * Counts a write, and flushes the stores with the most unflushed data before the write buffers reach their limit.
-     * If they reached the limit, RocksDB would flush only the database that is being written. Idle groups would then
-     * keep the memory, and a busy group would write a tiny file for each slot.
+     * Counts the bytes of a write. Before the shared write buffers reach their limit, this method flushes the stores
+     * that have the most unflushed data. At the limit, RocksDB itself would flush only the database that is being
+     * written. The stores of idle groups would then keep their memory, and a busy group would write a tiny file for
+     * each slot.
      */
     synchronized void written(OpenStore store, long count) {
         long added = count + (unflushed.containsKey(store) ? 0 : 2 * SMALL_ARENA_BYTES);

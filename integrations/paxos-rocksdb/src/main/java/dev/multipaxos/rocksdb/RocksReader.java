@@ -13,10 +13,10 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Reads the state, in a {@link RocksView} or a {@link RocksTransaction}. Native objects are never exposed to the
- * application. A reader or stream that is used after its command or query has ended therefore throws an
- * {@link IllegalStateException} and cannot crash the process. A column family that {@link RocksStore#withFamilies} has
- * not declared causes an {@link IllegalArgumentException}.
+ * Reads the state of a {@link RocksStateMachine}. A reader is either a {@link RocksView} or a {@link RocksTransaction}.
+ * Native objects are never exposed to the application. A reader or stream that is used after its command or query has
+ * ended therefore throws an {@link IllegalStateException} and cannot crash the process. A column family that
+ * {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}.
  */
 public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     /** The column family that is used by the methods without a {@code family} parameter. */
@@ -105,8 +105,8 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     }
 
     /**
-     * Registers a native iterator. The number of iterators is limited, because a scan that is not read to its end, as
-     * with {@code findFirst}, would otherwise keep holding native memory.
+     * Registers a native iterator. If there are too many iterators, the oldest one is released. Without this limit,
+     * scans that are not read to their end, as with {@code findFirst}, would keep holding native memory.
      */
     final void register(Cursor cursor) {
         if (cursors.size() == ITERATORS_MAX) {

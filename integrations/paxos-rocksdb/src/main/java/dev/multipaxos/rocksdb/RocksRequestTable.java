@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RocksRequestTable<R> {
     /**
-     * The prefix of all keys of the table. The prefix itself is also a key, whose value holds two times. Ids created
-     * before the first time have expired, and the rows of ids created before the second time have been deleted.
+     * The prefix of all keys of the table. The prefix itself is also a key, whose value holds two timestamps. Request
+     * ids that were created before the first timestamp have expired. The rows of ids that were created before the
+     * second timestamp have been deleted.
      */
     private static final byte[] PREFIX = "__requests/".getBytes(StandardCharsets.UTF_8);
 
@@ -108,7 +109,8 @@ public final class RocksRequestTable<R> {
             if (id.createdMillis() - nowMillis > retentionMillis) {
                 return new Outcome<>(State.CLOCK_AHEAD, null);
             }
-            row = firstAttempt.get(); // The action runs first, because it may roll the transaction back.
+            // Run the action before writing any row, because the action may roll the transaction back.
+            row = firstAttempt.get();
             transaction.put(key, row);
             deleteExpired(transaction, times.getLong(), expiredBefore);
         }
@@ -117,7 +119,10 @@ public final class RocksRequestTable<R> {
                 row[0] == RESULT ? results.decode(Bytes.wrap(row, 1, row.length - 1)) : null);
     }
 
-    /** The scan starts after the rows that are already deleted, so that it does not visit their tombstones. */
+    /**
+     * Deletes a few expired rows. The scan for them starts after the rows that are already deleted, so that it does not
+     * visit the tombstones of those rows.
+     */
     private static void deleteExpired(RocksTransaction transaction, long deletedBefore, long expiredBefore) {
         UUID lowest = new UUID(0, 0);
         List<byte[]> keys;

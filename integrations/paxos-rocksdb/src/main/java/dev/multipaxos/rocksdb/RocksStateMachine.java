@@ -98,7 +98,10 @@ public abstract class RocksStateMachine<C, R>
         return open == null ? null : open.property(family, name);
     }
 
-    /** Hashes a sample of each column family. The slot selects the sample, so different calls cover different keys. */
+    /**
+     * Hashes a sample of each column family. The sample depends on the slot number, so different calls cover different
+     * keys.
+     */
     @Override
     public OptionalLong digest(Context at) {
         return OptionalLong.of(SampledDigest.of(state(), at.slot()));
@@ -170,8 +173,8 @@ public abstract class RocksStateMachine<C, R>
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
         } catch (StoreFailedException e) {
-            // A lagging member can make all other members take a checkpoint. A lack of resources must not stop them
-            // all, so only corruption stops the member.
+            // Only corruption may stop this member. A lagging member can make all other members take and verify a
+            // checkpoint. If a lack of resources stopped a member here, all of those members could stop.
             if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {
                 throw new IOException(checkpoint + " cannot be verified: " + cause.getMessage(), cause);
             }

@@ -113,7 +113,7 @@ public final class RocksStore {
 
     /**
      * Returns a factory for {@link dev.multipaxos.GroupType#stored}. Each group gets a database in a subdirectory, with
-     * these settings and a share of this memory budget. The host deletes the database when the group leaves.
+     * these settings and a share of this memory budget. The host deletes the database when the group leaves the host.
      *
      * @param machine creates a state machine from the group's name and its store
      * @param <S> the type of the state machine

@@ -22,7 +22,8 @@ public final class RocksTransaction extends RocksReader {
     private WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
     private @Nullable Thread writer; // the thread that applies a command; null between commands
     private boolean hasSavePoint; // whether the current command has written
-    // False in onTimer and sessionEnded. This class is not told when those methods begin, so it cannot roll them back.
+    // Whether a command is being applied. This is false in onTimer and sessionEnded. This class is not told when those
+    // methods begin, so it cannot roll back their writes.
     private boolean isCommand;
     private long version;
     private long bytes;
@@ -163,7 +164,10 @@ public final class RocksTransaction extends RocksReader {
         checkOpen();
     }
 
-    /** Writes the slot's batch together with its {@link EntryLog} record, and returns the approximate size. */
+    /**
+     * Writes the slot's batch together with its {@link EntryLog} record, and returns the approximate number of bytes
+     * written.
+     */
     synchronized long commit(long slot, byte[] record) {
         end();
         try {
@@ -172,7 +176,8 @@ public final class RocksTransaction extends RocksReader {
         } catch (RocksDBException e) {
             throw database.failed(e);
         }
-        // Replace the batch, because clear() keeps its peak allocation, and a host may have thousands of batches.
+        // Replace the batch instead of clearing it. A cleared batch keeps all the memory that it has ever allocated,
+        // and a host may have thousands of batches.
         batch.close();
         batch = new WriteBatchWithIndex(true);
         long written = bytes + record.length + ROW_OVERHEAD_BYTES;

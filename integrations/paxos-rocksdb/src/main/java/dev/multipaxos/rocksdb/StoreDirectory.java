@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * The directory of a store. The database is the subdirectory {@code db-N} with the highest number, so one rename can
- * replace the database atomically. {@code db-0} began empty; all others began as a checkpoint or an import.
+ * replace the database atomically. The database {@code db-0} was created empty. Every other database was created from a
+ * checkpoint or by importing an existing database.
  */
 record StoreDirectory(Path root) {
     private static final String PREFIX = "db-";
@@ -75,7 +76,10 @@ record StoreDirectory(Path root) {
         return target.toRealPath();
     }
 
-    /** Deletes older databases. They remain if the process crashed just after it had installed a new database. */
+    /**
+     * Deletes the databases that are older than the current one. Such databases are left over if the process crashed
+     * just after it had installed a new database.
+     */
     void deleteAllBut(Path current) throws IOException {
         if (!isInitial(current)) {
             Directories.sync(root); // The last run may have ended between the rename and its fsync.

@@ -20,7 +20,10 @@ final class StoreErrors {
                 : error.getStatus().getCode();
     }
 
-    /** {@return whether data is wrong, unreadable or missing} A lack of file descriptors can look like corruption. */
+    /**
+     * {@return whether data is wrong, unreadable or missing} RocksDB may report a lack of file descriptors as
+     * corruption, so this method excludes that case.
+     */
     static boolean isCorruption(RocksDBException error) {
         String text = String.valueOf(error.getMessage());
         return !text.contains("Too many open files")

@@ -147,8 +147,9 @@ class RocksHostsTest {
         }
     }
 
+    /** A host with the wrong data directory must instead fail to start, and delete no store. */
     @Test
-    void orphans_are_deleted_but_a_wrong_data_directory_deletes_nothing() throws IOException {
+    void a_host_deletes_stores_that_belong_to_no_group() throws IOException {
         try (PaxosHost host = start(1, 1)) {
             host.create(type(1), "g").join().propose("increment").join();
         }

@@ -111,7 +111,10 @@ class RocksNodesTest {
                 .join();
     }
 
-    /** Lengthens the log until the stores have been flushed several times, so that the start of the log is trimmed. */
+    /**
+     * Proposes large commands until the stores have been flushed several times, so that the start of the log is
+     * trimmed.
+     */
     static void passLog(GroupHandle<String, String> group, Collection<Table> stores) {
         for (int round = 0; round < 6; round++) {
             long durable = stores.stream().mapToLong(Table::durableSlot).max().orElseThrow();
@@ -175,8 +178,9 @@ class RocksNodesTest {
                 Stream.of(directory.resolve("journal-1").toFile().list()).noneMatch(name -> name.contains(".snap")));
     }
 
+    /** Covers every consistency level, and also checks that at most four reads run at once. */
     @Test
-    void slow_reads_of_every_level_do_not_delay_writes_and_at_most_four_run_at_once() {
+    void slow_reads_do_not_delay_writes() {
         PaxosNode<String, String> node = start(1, 1);
         Table table = table(1);
         node.propose("increment").join();
@@ -285,7 +289,7 @@ class RocksNodesTest {
     }
 
     @Test
-    void a_cursor_is_kept_in_the_store_and_retains_the_journal() {
+    void a_change_feed_cursor_and_its_unread_changes_survive_a_restart() {
         ChangeFeed.Cursor cursor = start(1, 1).changeFeed().openCursor("index").join();
         node(1).propose("increment").join();
         passLog(node(1), tables.values());

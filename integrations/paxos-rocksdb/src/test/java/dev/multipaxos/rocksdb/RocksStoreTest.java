@@ -114,7 +114,7 @@ class RocksStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {".sst", ".blob"})
-    void corruption_reaches_neither_a_snapshot_nor_a_result(String suffix) throws IOException {
+    void snapshots_and_commands_fail_on_a_corrupt_file(String suffix) throws IOException {
         RocksStore store =
                 store("a").withFamilyOptions((family, options) -> options.setEnableBlobFiles(suffix.equals(".blob")));
         try (Table table = filled(store, 100)) {
@@ -183,8 +183,12 @@ class RocksStoreTest {
         assertThat(memory.usedBytes()).isZero();
     }
 
+    /**
+     * The import includes a write-ahead log that is in a separate directory. It is refused if it could lose data, for
+     * example because a merge operator or a column family is not configured.
+     */
     @Test
-    void an_import_includes_a_separate_write_ahead_log_and_refuses_to_lose_data() throws Exception {
+    void an_import_loses_no_data() throws Exception {
         RocksDB.loadLibrary();
         Path source = directory.resolve("old");
         RocksStore plain = store("new").importFrom(source);
@@ -220,7 +224,7 @@ class RocksStoreTest {
     }
 
     @Test
-    void the_store_of_a_survivor_can_be_imported_but_not_into_a_used_store() throws IOException {
+    void the_store_of_another_member_can_be_imported_only_into_a_new_store() throws IOException {
         filled(store("survivor"), 5).close();
         filled(store("used"), 1).close();
         assertThatThrownBy(new Table(store("used").importFrom(directory.resolve("survivor")))::start)

@@ -154,7 +154,7 @@ class RocksTransactionTest {
     }
 
     @Test
-    void objects_that_are_used_too_late_throw_instead_of_crashing() throws IOException {
+    void a_transaction_view_or_scan_that_has_ended_throws_instead_of_crashing() throws IOException {
         AtomicReference<RocksTransaction> kept = new AtomicReference<>();
         RocksView view;
         Stream<KeyValue> rows;

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Lists the valid keys, and finds the one that a name refers to. */
+/** Lists the keys of all settings, and finds the key that a property or environment variable refers to. */
 final class Keys {
     static final String PREFIX = "multipaxos.";
 

@@ -92,7 +92,10 @@ public final class PaxosAutoConfiguration {
                 hosts.stream().map(host -> host.status().health())));
     }
 
-    /** An application that only uses the JDBC driver sets no directory, and does not become a member. */
+    /**
+     * Starts a member of the SQL database, but only if {@code multipaxos.directory} is set. An application that is
+     * merely a JDBC client of the database leaves that property unset, and so does not become a member.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(SqlDatabase.class)
     @ConditionalOnProperty("multipaxos.directory")
@@ -110,7 +113,7 @@ public final class PaxosAutoConfiguration {
                     .start();
         }
 
-        /** The database closes its own node. */
+        /** Exposes the database's node as a bean. Spring must not close this bean, because the database does. */
         @Bean(destroyMethod = "")
         PaxosNode<?, ?> paxosDatabaseNode(SqlDatabase database) {
             return database.node();

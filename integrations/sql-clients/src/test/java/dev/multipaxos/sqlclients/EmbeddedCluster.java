@@ -13,8 +13,9 @@ import javax.sql.DataSource;
 import org.springframework.context.support.GenericApplicationContext;
 
 /**
- * Three members in this JVM. Applications use the data source of member 1 without a pool. That member cannot be killed,
- * so a failover is a leadership transfer, alternately to member 1 and away from it.
+ * Three members in this JVM. Applications use the data source of member 1 without a pool. A member in this JVM cannot
+ * be killed, so a failover is simulated by a leadership transfer. The transfers move the leadership alternately to
+ * member 1 and away from it.
  */
 final class EmbeddedCluster implements Deployment {
     static final EmbeddedCluster SHARED = new EmbeddedCluster();

@@ -24,7 +24,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
 class FlywayIT {
-    /** SQLite rebuilds a referenced table only while foreign keys are off. */
+    /** Turns foreign keys off, because SQLite cannot otherwise rebuild a table that another table references. */
     static final String SETTINGS = "foreignKeys=false";
 
     private final Deployment deployment;

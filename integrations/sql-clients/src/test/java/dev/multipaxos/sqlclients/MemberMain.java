@@ -28,7 +28,8 @@ public final class MemberMain {
         Membership members = Membership.of(IntStream.range(0, addresses.size())
                 .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
                 .toArray(String[]::new));
-        // The tests allow conflicts only at a failover, so a busy machine must not cause elections.
+        // Use a long timeout, so that a busy machine causes no elections. An election can make a transaction fail with
+        // a conflict, and the tests allow conflicts only during the failovers that they cause themselves.
         Timing timing = Timing.defaults().withElectionTimeout(Duration.ofSeconds(1));
         return SqlDatabase.builder(directory.resolve("member-" + id))
                 .member(id, members)
