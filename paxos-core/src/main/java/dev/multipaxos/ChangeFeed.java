@@ -119,7 +119,7 @@ public final class ChangeFeed<C> {
     private final Carrier carrier;
     private final Codec<C> codec;
     private final Duration deadline;
-    // If this is 0, an existing cursor keeps its limit.
+    // The amount of log to keep for the cursors that this feed opens. If it is 0, an existing cursor keeps its limit.
     private final long retainedBytes;
 
     private ChangeFeed(Carrier carrier, Codec<C> codec, Duration deadline, long retainedBytes) {
@@ -157,9 +157,9 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Opens a cursor, and passes all changes after it to a handler on a new daemon thread. The subscription saves its
-     * progress with {@link #commit} only about once a second, so a later subscription may receive some changes again.
-     * Failed requests are retried.
+     * Opens a cursor, and passes the changes to a handler, starting at the cursor's position. The handler runs on a new
+     * daemon thread. The subscription saves its progress with {@link #commit} only about once a second, so a later
+     * subscription may receive some changes again. Failed requests are retried.
      *
      * @param cursor the name of the cursor; see {@link #openCursor}
      * @param handler processes the changes

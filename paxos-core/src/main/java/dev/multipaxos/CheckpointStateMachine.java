@@ -12,8 +12,10 @@ import java.util.List;
  * sends these files directly to other members and to backups, and stores no snapshot file. A receiver fetches only the
  * files that it lacks, and resumes an interrupted transfer, even after a restart.
  *
- * <p>All members of a group, except witnesses, must implement this interface. Do not override {@link #snapshot} or
- * {@link #install}: they convert between a checkpoint and the stream that backups, witnesses and the test kit use.
+ * <p>If one member of a group uses this interface, the state machines of all other members must implement it too.
+ * Witnesses are exempt, because they have no state machine. Backups, witnesses and the test kit handle a snapshot as a
+ * single stream of bytes. The default implementations of {@link #snapshot} and {@link #install} convert between a
+ * checkpoint and such a stream, so do not override them.
  *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results
@@ -64,8 +66,9 @@ public interface CheckpointStateMachine<C, R> extends ManagedStateMachine<C, R> 
      * durable when the method returns.
      *
      * @param slot the last slot that the checkpoint includes
-     * @param entries all key-value pairs that the library keeps in the store (see {@link DurableStateMachine}). The
-     *     checkpoint contains the sender's entries, which these entries must replace
+     * @param entries the key-value pairs that the library needs in this member's store (see
+     *     {@link DurableStateMachine}). The checkpoint still contains the pairs of the member that created it. Replace
+     *     all of those pairs with the given ones
      * @param checkpoint the verified and fsynced files. Move the directory or its files into the store; the library
      *     deletes what remains
      * @throws IOException if the store fails; the member stops, and its next start uses the previous contents

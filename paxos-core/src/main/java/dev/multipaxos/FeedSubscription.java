@@ -27,8 +27,9 @@ final class FeedSubscription<C> implements Watch {
     private static final long RETRY_MILLIS_MAX = 10_000;
 
     /**
-     * If the slots since the last commit contain no changes, the cursor is committed only after this many slots. Each
-     * commit itself adds such a slot to the log, so committing after every slot would never end.
+     * The number of slots without changes after which the cursor's position is saved anyway. Saving the position is
+     * itself a write to the log, and adds another slot without changes. If the position were saved after every such
+     * slot, the subscription would never stop writing.
      */
     private static final int EMPTY_SLOTS_MAX = 256;
 

@@ -87,9 +87,9 @@ public final class Freshness {
      * Adapts the requirement for one read from a group of a {@link PaxosHost}. The library calls this method;
      * applications do not need it.
      *
-     * <p>A bookmark's slot is sufficient only if it came from the same group. Otherwise the read must be confirmed by a
-     * majority. The reason is that this replica may belong to a group that has been removed, while the user has already
-     * seen a new group with the same name.
+     * <p>If the bookmark came from the same group, it is enough to wait for the bookmark's slot. Otherwise a majority
+     * must confirm the read, because this replica may be outdated: its group may have been removed, and the user may
+     * already have seen a new group with the same name.
      *
      * @param id the group's id
      * @return the requirement that the group's replica must meet

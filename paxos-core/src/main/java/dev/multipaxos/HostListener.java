@@ -16,7 +16,7 @@ public interface HostListener {
     default void groupStopped(String group, Throwable cause) {}
 
     /**
-     * Called when this host has known no leader of a group for five seconds.
+     * Called when a group has been without a leader for five seconds, as far as this host knows.
      *
      * @param group the group's name
      */

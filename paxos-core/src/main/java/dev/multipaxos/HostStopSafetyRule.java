@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class HostStopSafetyRule {
 
     private final Map<Integer, HostStatus> responses = new TreeMap<>();
-    // For each set of hosts, what each host reports about the groups that run on that set.
+    // The hosts' reports about their groups. The outer key is the set of hosts on which those groups run, and the inner
+    // key is the reporting host.
     private final Map<List<Integer>, Map<Integer, ReplicaSet>> reports = new LinkedHashMap<>();
     private final StopSafety catalog;
 

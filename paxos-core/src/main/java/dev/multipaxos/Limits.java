@@ -102,8 +102,8 @@ public record Limits(
     }
 
     /**
-     * Returns the smallest valid memory limit. A share of the memory is set aside for a client's incoming frames, and
-     * the largest frame must fit into that share; see {@link #problems}.
+     * Returns the smallest valid memory limit. The incoming frames from one client may use only a fixed fraction of the
+     * memory, and the largest frame must fit into that fraction; see {@link #problems}.
      */
     private long memoryBytesMin() {
         return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;

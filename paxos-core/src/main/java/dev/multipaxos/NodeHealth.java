@@ -68,7 +68,7 @@ public final class NodeHealth {
         HOSTS_UNREACHABLE(false),
         /** Some groups have stopped on this host because of a failure. */
         GROUPS_STOPPED(false),
-        /** The host has known no leader of some groups for five seconds. */
+        /** For some groups, the host has not known a leader for five seconds. */
         GROUPS_LEADERLESS(false),
         /** The state machines of some groups have stalled, or the groups have not opened within a minute. */
         GROUPS_HANGING(false),

@@ -198,9 +198,12 @@ public final class NodeStatus extends NodeStatusProperties {
             return 0;
         }
 
-        /** {@return whether this node is a {@linkplain PaxosNode#witness witness}} */
+        /**
+         * {@return whether this node is a {@linkplain PaxosNode#witness witness}, which votes but has no state machine}
+         */
         default boolean isWitness() {
-            return ownVersion() == Integer.MAX_VALUE; // A witness supports every application version.
+            // A witness reports the highest possible version, because it works with every application version.
+            return ownVersion() == Integer.MAX_VALUE;
         }
 
         /**

@@ -72,7 +72,8 @@ public abstract sealed class PaxosException extends RuntimeException {
      * earlier commands of the same client session were still pending. In the last case, the command reached the log but
      * was skipped. The message gives the reason. A retry helps only in the last case.
      *
-     * <p>An {@link AdmittingStateMachine} and a {@link LeaderTerm} that has ended also refuse commands this way.
+     * <p>This exception is also used when an {@link AdmittingStateMachine} refuses a command, and when a command is
+     * proposed through a {@link LeaderTerm} that has ended.
      */
     public static final class NotExecuted extends PaxosException {
         private static final long serialVersionUID = 1;

@@ -224,7 +224,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     @Override
     public Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
         LeaderWork<C, R> registration = new LeaderWork<>(work, callDeadline);
-        // The wait for the group to open has the longest deadline, because the other hosts may start much later.
+        // Wait up to a day for the group to open on this host, because the other hosts may start much later.
         CompletableFuture<Watch> attached = call(
                 Duration.ofDays(1),
                 (open, left) -> CompletableFuture.completedFuture(registration.attach(open.node())));

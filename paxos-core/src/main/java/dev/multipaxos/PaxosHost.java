@@ -84,8 +84,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Creates a group with a given number of replicas. The call fails with {@link PaxosException.NotExecuted} if too
-     * few hosts can take the group, or if the group exists with another number. In all other respects, this method
-     * behaves like {@link #create(GroupType, String)}.
+     * few hosts can take the group, or if the group already exists with a different number of replicas. In all other
+     * respects, this method behaves like {@link #create(GroupType, String)}.
      *
      * @param type one of this host's types
      * @param name the name of the group
@@ -230,8 +230,9 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Returns the status of this host's replica of a group, with the same parts as the status of a node. An idle group
-     * is not woken. The ids in the status are member ids, not host ids. An initial replica has the id of its host. A
-     * replica that the group's n-th move created has the id of its host plus n × 10,000.
+     * is not woken. The ids in the status are member ids, not host ids. For a replica that was created together with
+     * the group, the two ids are equal. If the replica was created by the n-th move of the group between hosts, its
+     * member id is the host id plus n × 10,000.
      *
      * @param name the name of the group
      * @return the status; null if this host has no replica of the group, or the replica is opening or has stopped
@@ -326,8 +327,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Waits until this host has an id. Only a host that was started with {@link Builder#cluster} on an empty directory
-     * has none at first; its status then reports the id 0.
+     * Waits until this host has an id. A host lacks an id only if it was started with {@link Builder#cluster} on an
+     * empty directory. Until an id is assigned, the status of such a host reports the id 0.
      *
      * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped} if the host stops
      *     before it has an id
@@ -392,8 +393,9 @@ public final class PaxosHost implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Makes this host bootstrap, join or restart by itself, as an alternative to {@link #member} and {@link #join}.
-         * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
+         * Lets this host decide by itself whether to bootstrap a cluster, join one or resume from its data. This method
+         * is an alternative to {@link #member} and {@link #join}. Every machine uses the same name and addresses at
+         * every start. See {@code docs/guide/bootstrap.md}.
          *
          * <p>With an empty data directory, the host joins the running cluster, and replaces any member that had its
          * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty

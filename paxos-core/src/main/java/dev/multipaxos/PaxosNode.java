@@ -328,8 +328,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     }
 
     /**
-     * Waits until this node has an id. Only a node that was started with {@link Builder#cluster} on an empty directory
-     * has none at first; its status then reports the id 0.
+     * Waits until this node has an id. A node lacks an id only if it was started with {@link Builder#cluster} on an
+     * empty directory. Until an id is assigned, the status of such a node reports the id 0.
      *
      * @return the id. The future has no deadline, and fails with {@link PaxosException.NodeStopped} if the node stops
      *     before it has an id
@@ -400,8 +400,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         }
 
         /**
-         * Makes this node bootstrap, join or restart by itself, as an alternative to {@link #member} and {@link #join}.
-         * Every machine uses the same name and addresses at every start. See {@code docs/guide/bootstrap.md}.
+         * Lets this node decide by itself whether to bootstrap a cluster, join one or resume from its data. This method
+         * is an alternative to {@link #member} and {@link #join}. Every machine uses the same name and addresses at
+         * every start. See {@code docs/guide/bootstrap.md}.
          *
          * <p>With an empty data directory, the node joins the running cluster, and replaces any member that had its
          * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty

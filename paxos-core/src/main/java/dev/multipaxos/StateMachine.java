@@ -41,10 +41,10 @@ public interface StateMachine<C, R> {
         }
 
         /**
-         * {@return the session of the client or member that sent the command, or 0 for queries and timers} If the state
-         * machine uses {@link StateMachine#sessionEnded} or timers, this method also returns 0 until the cluster has
-         * enabled those features (see {@link StateMachine#onTimer}). The state machine thus never sees a session that
-         * could end without a call to {@code sessionEnded}.
+         * {@return the session of the client or member that sent the command, or 0 for queries and timers} Timers and
+         * {@link StateMachine#sessionEnded} are enabled only once all members support them (see
+         * {@link StateMachine#onTimer}). If the state machine uses either feature, this method returns 0 until then.
+         * The state machine thus never sees a session that could end without a call to {@code sessionEnded}.
          */
         default long session() {
             return 0;

@@ -15,8 +15,9 @@ public interface StoreFactory<S> extends GroupType.Factory<S> {
     /**
      * Lists the existing stores. The host calls this method when it starts, before it creates any state machine.
      *
-     * @param storageId identifies the host's data directory. Record the id with the stores, and refuse any other id: to
-     *     a host with a wrong or empty data directory, every store looks unused, and the host would delete it
+     * @param storageId identifies the host's data directory. Record the id with the stores, and refuse any other id.
+     *     Otherwise a host that was started with a wrong or empty data directory would consider all stores unused, and
+     *     would delete them
      * @return the numbers of the stores
      * @throws IOException if the stores cannot be listed or belong to another directory; the host does not start
      */

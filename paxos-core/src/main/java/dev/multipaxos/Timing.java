@@ -32,8 +32,8 @@ import java.util.List;
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 
     /**
-     * A difference of 1% between clock rates, which is harmless to leases. This value is not the limit: leases tolerate
-     * differences up to {@link #LEASE_MARGIN}.
+     * A clock drift that is harmless to leases: a difference of 1% between the rates of two members' clocks. Leases
+     * also tolerate larger differences, up to {@link #LEASE_MARGIN}.
      */
     public static final double LEASE_DRIFT = 0.01;
 

@@ -18,8 +18,8 @@ import java.util.List;
 final class Acceptor {
 
     /**
-     * While commit notifications are deferred ({@link Input.Defer}), the end of the chosen prefix is written to the
-     * journal only after it has advanced by this number of slots.
+     * The acceptor records in its journal up to which slot the log is chosen. While {@link Input.Defer} is on, it
+     * writes that record only after this many further slots have been chosen.
      */
     private static final int DEFERRED_SLOTS = 8;
 
@@ -64,8 +64,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // The ranges of slots that the disk has lost and that follow the last chunk of the response. No chunk
-                // covers these slots, so the next chunk lists them as unknown.
+                // The response is sent in chunks, which skip the slots that the disk has lost. This list collects the
+                // ranges skipped since the previous chunk. The next chunk reports them as unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
@@ -173,8 +173,9 @@ final class Acceptor {
             return;
         }
         if (slot > log.end()) {
-            // A slot number received from the network must never make the in-memory log grow beyond its capacity. This
-            // node catches up once it sees the leader's commit index.
+            // Ignore the request, because the slot is too far ahead to fit into the in-memory log. A slot number
+            // received from the network must never make that log grow beyond its capacity. This node catches up once it
+            // sees the leader's commit index.
             return;
         }
         if (log.isVotedAt(slot, ballot)) {

@@ -69,8 +69,8 @@ final class Campaign {
                 }
             }
             case PRE_VOTING -> {
-                // Try to start phase 1 before checking the timer, because a new pre-vote would restart the candidate's
-                // wait for missing slots.
+                // A lagging candidate delays phase 1 for a limited time while it fetches missing slots. Try to start
+                // phase 1 before checking the election timer, because a new pre-vote would restart that delay.
                 prepareIfPreVoted(effects);
                 if (election.phase() == Election.Phase.PRE_VOTING) {
                     if (election.isDue()) {

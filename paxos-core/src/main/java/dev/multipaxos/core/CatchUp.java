@@ -73,7 +73,7 @@ final class CatchUp {
         return fetch == lost ? learner.handedOut() : learner.chosenUpTo();
     }
 
-    /** Returns the last slot that this fetch can accept. */
+    /** Returns the highest slot that this fetch may request. */
     private long end(Fetch fetch) {
         return fetch == lost ? log.base() : log.end();
     }
@@ -221,7 +221,8 @@ final class CatchUp {
         long last = reply.fromSlot() + reply.values().size() - 1;
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
-        // If the prefix extends past this part of the response, a later part has already arrived.
+        // A response may consist of several parts. Wait for the next part only if the fetch has not advanced past this
+        // part. If it has, a later part has already arrived.
         if (helped && reply.more() && prefix(fetch) == last) {
             fetch.expectNextPart(last + 1);
         } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, seat) > prefix(fetch)) {

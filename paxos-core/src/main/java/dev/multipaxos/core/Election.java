@@ -155,9 +155,9 @@ final class Election {
     }
 
     /**
-     * Records a received ballot. The first round that this node sees is only a starting point; each higher round counts
-     * as another election. If another node campaigns in the same round as this node, the two campaigns count as one
-     * election.
+     * Records a received ballot, and counts the elections that make T grow. The first round that this node sees does
+     * not count. After that, each higher round counts as another election. If another node campaigns in the same round
+     * as this node, the two campaigns count as one election.
      */
     void see(Ballot ballot) {
         if (ballot.round() > Math.max(seenRound, ownRound) && seenRound > 0 && ballot.node() != self) {

@@ -202,9 +202,10 @@ public sealed interface Input {
     record Shed() implements Input {}
 
     /**
-     * Turns the deferral of commit notifications on or off; it is off at first. While it is on, a leader reports newly
-     * chosen slots only with its next proposal or heartbeat, and an acceptor records its chosen prefix only every few
-     * slots. Deferral affects only liveness. The driver must turn it off when it expects no further proposal soon.
+     * Sets whether the replica defers the announcing and recording of chosen slots. Deferral is off at first. While it
+     * is on, a leader reports newly chosen slots only with its next proposal or heartbeat, and an acceptor records its
+     * chosen prefix only every few slots. Deferral affects only liveness. The driver must turn it off when it expects
+     * no further proposal soon.
      *
      * @param defers whether notifications are deferred
      */

@@ -137,7 +137,8 @@ final class Lease {
             return NEVER;
         }
         long others = voterSet.seats() & ~members.bit(self);
-        // This initial value is kept if the other voters cannot form a quorum without this node.
+        // Start with the newest grant. If the other voters cannot form a quorum without this node, the loop does not
+        // run, and this grant determines the end of the lease.
         long oldest = askedAt.of(latestOf(others));
         while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);

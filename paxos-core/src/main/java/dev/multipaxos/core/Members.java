@@ -290,8 +290,8 @@ final class Members {
     }
 
     /**
-     * Returns the current voters. Until a membership change is complete, the result also includes the former voters.
-     * This node retains any data that these voters may still need.
+     * Returns the seats of the current voters. Until a membership change is complete, the result also includes the
+     * former voters. This node retains any data that these voters may still need.
      */
     long needed() {
         return former.seats() | present.seats();

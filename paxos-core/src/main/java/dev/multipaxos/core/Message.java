@@ -53,7 +53,7 @@ public sealed interface Message {
         void onCatchUpReply(int from, CatchUpReply message, Effects effects);
 
         /**
-         * Handles a message type that was added after the original types. By default, a handler ignores the message.
+         * Ignores the message by default. A handler need not support this type, which is a later addition.
          */
         default void onTakeOver(int from, TakeOver message, Effects effects) {}
 

@@ -137,7 +137,7 @@ final class Proposer {
         }
         long silent = audience() & ~merging.complete();
         long own = members.bit(self);
-        // Promise locally first: the promise must be durable before any peer sees the ballot.
+        // Ask the local acceptor first, because its promise must be durable before any peer sees the ballot.
         if ((silent & own) != 0) {
             askForPromise(members.seatOf(self), merging, effects);
         }
@@ -257,8 +257,9 @@ final class Proposer {
     }
 
     /**
-     * Returns whether this node may propose in the slot. Classic Multi-Paxos checks once that phase 1 is complete. This
-     * proposer instead checks each slot immediately before proposing a value for that slot.
+     * Returns whether this node may propose in the slot. Classic Multi-Paxos checks once, for all slots, that phase 1
+     * is complete. This proposer instead checks for each slot, immediately before proposing, that the promises received
+     * so far suffice for that slot.
      */
     private boolean mayPropose(long slot) {
         Recovery merging = recovery;

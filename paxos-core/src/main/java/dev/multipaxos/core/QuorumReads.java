@@ -113,8 +113,8 @@ final class QuorumReads {
 
     /**
      * Starts a round. The round queries the voters of the slot that follows the last slot passed to the state machine.
-     * All earlier slots are chosen, so those voters are known. Round numbers derive from read tokens, which do not
-     * repeat across restarts.
+     * All earlier slots are chosen, so those voters are known. A round's number is at least the token of its last read.
+     * Tokens keep increasing across restarts, so round numbers do not repeat either.
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();
@@ -128,7 +128,10 @@ final class QuorumReads {
         return own == 0 || !knowsAll() ? round : round.with(own, seen());
     }
 
-    /** A node whose disk has lost votes cannot report its highest vote. */
+    /**
+     * Returns whether this node's disk has lost no votes. Only then can the node report the highest slot in which it
+     * has voted.
+     */
     private boolean knowsAll() {
         return log.unknown().isEmpty();
     }

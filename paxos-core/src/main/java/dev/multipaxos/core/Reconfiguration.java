@@ -107,7 +107,8 @@ final class Reconfiguration {
     }
 
     /**
-     * Returns whether this leader needs responses from more nodes at its ballot before it can propose in future slots.
+     * Returns whether this leader still needs responses to its ballot from more nodes. That is the case if it lacks
+     * promises from a phase-1 quorum of the newest configuration, or if the requested change is waiting for a node.
      */
     boolean lacksAnswers() {
         long answered = proposer.answered();

@@ -136,7 +136,10 @@ final class Recovery {
         return !reportedSlots[seat].equals(before);
     }
 
-    /** Records that a source other than a promise has reported this slot as chosen. */
+    /**
+     * Raises the highest reported slot to the given slot. This is needed when this node learns that the slot is chosen
+     * from a message other than a promise.
+     */
     void raiseTop(long slot) {
         top = Math.max(top, slot);
     }

@@ -29,8 +29,8 @@ public final class Replay {
     private final TreeMap<Long, Entry> entries = new TreeMap<>(); // The entries above base.
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    // The end of the chosen prefix. Execution stops at the first missing value, in which case this is greater than the
-    // field "executed".
+    // The end of the chosen prefix. It equals the field "executed" unless a chosen value is missing, because execution
+    // stops at the first missing value.
     private long base;
     private long snapshotCovered; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
@@ -100,8 +100,8 @@ public final class Replay {
     /**
      * Reports that records were lost at this position in the journal. A lost record may have superseded an earlier vote
      * in the affected slots, so such votes count as lost too. Chosen values stay valid. No lost vote has a higher
-     * ballot than the promise that follows the lost records. The node computes the same upper bound for the lost
-     * ballots each time it starts, so the bound need not be written to the journal.
+     * ballot than the promise that follows the lost records, so that promise is used as the upper bound on the lost
+     * ballots. The node computes the same bound each time it starts, so the bound need not be written to the journal.
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none
@@ -109,7 +109,8 @@ public final class Replay {
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedAfter) {
         promised = promised.max(promisedAfter);
-        // The lost records may include the record of a snapshot's installation, which would have dropped these votes.
+        // One of the lost records may have stated that a snapshot was installed. Replaying that record would have
+        // dropped the votes in the slots that the snapshot covers, so drop those votes here.
         forgetVotesUpTo(snapshotCovered);
         if (slotTo == 0) {
             return;
@@ -176,7 +177,10 @@ public final class Replay {
         }
     }
 
-    /** Skips chosen slots whose values are missing. A range that a snapshot covered is skipped in one step. */
+    /**
+     * Called when the next chosen slot has no value, and returns the last slot to skip. A range that a snapshot covered
+     * is skipped in one step.
+     */
     private long endOfHole(long chosenUpTo) {
         long first = base + 1;
         if (first <= snapshotCovered) {

@@ -314,7 +314,8 @@ public final class Replica {
     }
 
     /**
-     * A node that is not the leader drops the request. The requester finds out by other means which node is the leader.
+     * Handles a request to change the membership. A node that is not the leader drops the request without a response.
+     * The requester has to find the leader by other means.
      */
     private void onChange(Input.Change change) {
         if (election.phase() == Election.Phase.LEADING) {
@@ -330,7 +331,10 @@ public final class Replica {
         }
     }
 
-    /** The slots that a snapshot covers are chosen and executed. Promises and votes in later slots are unaffected. */
+    /**
+     * Handles the installation of another member's snapshot. The slots that the snapshot covers now count as chosen and
+     * executed. Promises and votes in later slots are unaffected.
+     */
     private void onInstalled(Input.Installed snapshot, Effects effects) {
         long upTo = snapshot.upTo();
         if (upTo < slotOut()) {

@@ -3,9 +3,10 @@ package dev.multipaxos.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The complete state of a {@link Replica}, captured between steps. It is compared by content and restored by {@link
- * Replica#restore}. Only {@link #durable} survives a crash. That part reflects all appended records, including records
- * that have not been synced yet. With a slow disk, the caller must therefore track which records have been synced.
+ * The complete state of a {@link Replica}, captured between steps. It is compared by content and restored by
+ * {@link Replica#restore}. Only {@link #durable} survives a crash. That part reflects all appended records, including
+ * records that have not been synced yet. To know what a crash would really preserve, the caller must therefore track
+ * which records have been synced.
  *
  * @param durable the state on disk
  * @param memory the remaining state

@@ -20,8 +20,9 @@ final class ReplicatedLog {
 
     private final int capacity;
     private final @Nullable Value[] values;
-    // An element is ZERO if this node did not vote for the slot's current value. The element of an empty slot has no
-    // meaning. It is left unchanged, because the next vote usually has the same ballot.
+    // The ballot of this node's vote in each slot, or ZERO if this node did not vote for the slot's current value. The
+    // element of an empty slot has no meaning. It is not reset when the slot is emptied, because the next vote that is
+    // stored there usually has the same ballot.
     private final Ballot[] ballots;
     private final byte[] states;
 

@@ -42,9 +42,10 @@ public final class BackupOptions {
     }
 
     /**
-     * Sets whether a full backup of hosts must capture all groups at the same moment. To achieve this, the hosts pause
-     * the commands of all groups briefly. A cluster that runs {@code paxos-ranges} is always backed up in this way, and
-     * a stale backup never is. The option has no effect on a single group.
+     * Sets whether a full backup of a cluster of hosts, which runs many groups, must capture all groups at the same
+     * moment. To achieve this, the hosts pause the commands of all groups briefly. A cluster that runs
+     * {@code paxos-ranges} is always backed up in this way, and a stale backup never is. The option has no effect on a
+     * single group.
      *
      * @param wanted if false, each group is copied at a slightly different moment
      * @return the modified copy

@@ -28,7 +28,10 @@ record BackupProgress(long slot, long completeMillis) {
                 backup.isStale() ? backup.logTimeMillis() : Math.max(backup.logTimeMillis(), backup.writtenMillis()));
     }
 
-    /** {@return the record in a file that was read with {@link BackupInput#readToEnd}} */
+    /**
+     * {@return the progress that a file's header records} The caller must have verified the file with
+     * {@link BackupInput#readToEnd}.
+     */
     static BackupProgress stored(BackupHeader header) {
         return new BackupProgress(header.slot(), header.writtenMillis());
     }

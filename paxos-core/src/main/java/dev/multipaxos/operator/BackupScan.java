@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans a backup of hosts, which is one sequence of entries for all groups. The sequence starts with a full backup,
- * which the log of later changes may follow. The scan determines the groups that exist at the requested time. For each
+ * Scans a backup of hosts, which is one sequence of entries for all groups. The sequence starts with a full backup, and
+ * may continue with a log of later changes. The scan determines the groups that exist at the requested time. For each
  * group, it finds the snapshot to start from and the last slot to restore.
  */
 final class BackupScan {
@@ -34,7 +34,8 @@ final class BackupScan {
         private final RestorePoint end;
         private GroupEntry entry;
         private long snapshot = -1; // The position of the snapshot's first chunk among all entries.
-        private long gapMillis; // The time in the group's latest Gap entry.
+        // The time up to which the backup has all of the group's commands, according to the latest BackupEntry.Gap.
+        private long gapMillis;
         private boolean isCutOff; // Whether the log ends at a gap or a removal, so that later entries do not apply.
 
         Found(GroupEntry entry, RestorePoint end) {
@@ -75,7 +76,7 @@ final class BackupScan {
     private long position;
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
-    // Whether a change to the list of groups has been read that is later than the requested time.
+    // Whether the list of groups is final, because the scan has reached a change to it after the requested time.
     private boolean isListingFinal;
     private boolean isListingTooNew; // Whether the full backup's list of groups is newer than the requested time.
     private String unknownListing = "";

@@ -124,7 +124,8 @@ final class BackupSource implements RestoreSource {
         try (BackupInput in = BackupInput.open(backup)) {
             return in.header().slot() > slot || in.header().logTimeMillis() > millis;
         } catch (IOException e) {
-            // If the result is false, the caller reports the unreadable file.
+            // The header is unreadable, so use the slot in the file's name. If that slot is not too late, the caller
+            // goes on to check the file and reports the problem.
             return BackupDirectory.slotOf(backup) > slot;
         }
     }

@@ -149,8 +149,9 @@ final class BackupVerifier {
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // A backup covers the first slot of the next restorable range, so the log only has to reach the slot before
-            // that range. The log also need not go beyond "expected", the last slot that is known to have been copied.
+            // Each range of restorable slots starts at the slot of a full backup. The log in one range therefore only
+            // has to reach the slot before the next range. The log also need not go beyond "expected", the last slot
+            // that is known to have been copied.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

@@ -76,7 +76,10 @@ final class ConsistentCut {
         }
     }
 
-    /** {@return the result of two consecutive rounds that agree; empty if a few rounds produce no such pair} */
+    /**
+     * Runs rounds until two consecutive rounds return the same slots, and returns those slots. Returns an empty map if
+     * that does not happen within a few rounds.
+     */
     static Map<Integer, Long> repeatUntilEqual(Round rounds) throws IOException {
         Map<Integer, Long> before = rounds.confirm();
         for (int round = 1; round < ROUNDS_PER_PAUSE; round++) {
