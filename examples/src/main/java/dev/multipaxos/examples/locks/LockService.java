@@ -80,7 +80,7 @@ public final class LockService implements StateMachine<Request, Reply> {
     public Reply query(Request request) {
         SortedMap<Long, Entry> all = all(request);
         return switch (request.kind()) {
-            // An empty line reports the next number to be assigned, so that the reply never decreases.
+            // If nobody is in line, return the next number to be assigned, so that the reply never decreases.
             case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey());
             case NEXT -> Reply.of(free(all));
             default -> throw new IllegalArgumentException(request.kind() + " is a command, and no query");
