@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the entries that make up a host cluster's backup into batches. An entry is never split between batches. */
+/**
+ * Combines {@link BackupEntry entries} into batches, for the backup of a cluster of hosts. An entry is never split
+ * between batches.
+ */
 final class EntryBuffer {
     private static final int BATCH_BYTES = 1 << 20;
 

@@ -19,8 +19,8 @@ final class GroupCursor {
     private static final long RETRY_NANOS = MemberRequests.RETRY_MILLIS * 1_000_000;
 
     /**
-     * How long a request that normally gets a quick response may take before another replica is asked. This time
-     * doubles with each failure.
+     * How long to wait for a response before another replica is asked. This applies only to requests that normally get
+     * a quick response. The time doubles with each failure.
      */
     private static final long PATIENCE_NANOS = 6_000_000_000L;
 
@@ -73,7 +73,10 @@ final class GroupCursor {
         return slot;
     }
 
-    /** {@return a time such that the copied slots include every command that was acknowledged before it} */
+    /**
+     * {@return the time up to which the copy is complete} The copied slots include every command that was acknowledged
+     * before that time.
+     */
     long completeMillis() {
         return completeMillis;
     }
@@ -102,8 +105,8 @@ final class GroupCursor {
     }
 
     /**
-     * {@return the last copied slot that may hold commands} Moving the group adds slots to its log, but those slots
-     * hold no commands.
+     * {@return the last copied slot that may hold commands} When the group moves to other hosts, its log gains slots
+     * that hold no commands.
      */
     long commandSlot() {
         return commandSlot;
@@ -150,7 +153,10 @@ final class GroupCursor {
         }
     }
 
-    /** {@return the slot after which a quorum of the replicas has accepted nothing, or {@link #UNCONFIRMED}} */
+    /**
+     * {@return the last slot on which a quorum of idle replicas agrees, or {@link #UNCONFIRMED}} These replicas have
+     * accepted nothing after that slot, so no later slot can have been chosen.
+     */
     static long idleSlot(List<Replica> replicas) {
         for (Replica one : replicas) {
             int agreeing = 0;

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the snapshot or the log of one group, with at most one request in flight. Only the copy of a large snapshot
- * blocks, so one thread can drive the transfers of many groups. Owned by one thread.
+ * Copies the snapshot or the log of one group, with at most one request in flight. No method blocks, except while a
+ * large snapshot is being copied, so one thread can drive the transfers of many groups. Owned by one thread.
  */
 final class GroupTransfer {
     private static final int SMALL_BYTES = 64 << 10;
@@ -63,7 +63,7 @@ final class GroupTransfer {
         return request != null;
     }
 
-    /** Sends the next request, if the group has a snapshot to copy or slots up to {@code logUpTo}. */
+    /** Sends the next request, if a snapshot or any slot up to {@code logUpTo} remains to be copied. */
     void start(long logUpTo, long nowNanos, Runnable onResponse) {
         if (needsSnapshot && group.isComplete() && group.slot() == 0) {
             needsSnapshot = false; // The group is empty, so its log begins with the first slot.

@@ -112,8 +112,9 @@ final class GroupUpload implements HostSource.Destination {
     }
 
     /**
-     * Sizes the upload's parts to fit the hosts' frames, and checks that the hosts allow values as large as the old
-     * cluster did. Otherwise the hosts might be unable to send a restored slot to each other.
+     * Chooses a size for the parts of the upload, such that a part fits into one network frame. Also checks that the
+     * hosts allow values as large as the old cluster did. Hosts with a lower limit might be unable to send a restored
+     * slot to each other.
      */
     private void checkLimits() throws IOException {
         String address = probe.sources(host -> false).get(0).reachedAt();

@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  * groups.
  */
 final class HostBackupSource implements HostSource {
-    /** A group is reported if its copy is older than the rest of a continuous backup by more than this. */
+    /**
+     * If a group's copy lags behind the rest of a continuous backup by more than this, the group is reported as
+     * unconfirmed.
+     */
     private static final long LAG_MILLIS_MAX = 10_000;
 
     private interface EntryVisitor {
@@ -62,8 +65,9 @@ final class HostBackupSource implements HostSource {
     }
 
     /**
-     * Opens the newest full backup in which no selected group is past the requested slot or time. Groups are copied one
-     * after another, so a full backup that began before the requested time may still contain later commands.
+     * Opens the newest full backup in which no selected group is past the requested slot or time. The start time of a
+     * backup does not suffice to decide this: groups are copied one after another, so a backup that began before the
+     * requested time may still contain later commands.
      */
     static HostBackupSource open(
             Path place, long upToSlot, long upToMillis, @Nullable BackupKeys keys, Predicate<GroupEntry> selected)

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A quorum confirms where the catalog's log ends, and the catalog is copied up to there.
  *   <li>For each group in the catalog, a quorum confirms where the group's log ends.
- *   <li>A snapshot of each group that reaches the confirmed slot is copied from any of the group's replicas.
+ *   <li>For each group, a snapshot is copied from any replica. The snapshot must include the confirmed slot.
  *   <li>If the backup must be consistent across groups, {@link ConsistentCut} adds the logs up to a common moment.
  * </ol>
  */
@@ -43,7 +43,7 @@ final class HostBackupTask implements BackupWriter {
      * Creates a task.
      *
      * @param only the name of the only group to back up; empty for all groups
-     * @param batch the last batch of a continuous backup that was written before this task began
+     * @param batch the number of the last batch of entries that a continuous backup had written when this task began
      */
     HostBackupTask(ClusterProbe probe, String only, BackupOptions options, long batch) {
         this.probe = probe;
@@ -146,7 +146,7 @@ final class HostBackupTask implements BackupWriter {
         require(copier, groups, GroupCursor::isConfirmed);
     }
 
-    /** Copies until all the groups satisfy a condition. If some cannot, throws an exception that names them. */
+    /** Copies until all the groups satisfy a condition. If some groups cannot, throws an exception that names them. */
     void await(HostCopier copier, Supplier<List<GroupCursor>> groups, Predicate<GroupCursor> condition)
             throws IOException {
         run(copier, groups, condition);

@@ -28,12 +28,15 @@ final class HostConnections {
 
     private static final int RESPONSE_BYTES_MIN = 4 << 10;
 
-    /** The maximum number of concurrent requests to a host if each request needs its own connection. */
+    /**
+     * The maximum number of concurrent requests to a host when there is no shared connection, so that each request
+     * opens its own.
+     */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 
     /**
-     * The handshake message. It specifies a group id that no standalone node serves, so only a host that supports
-     * operator requests accepts the connection.
+     * The handshake message. It specifies a group id that no standalone node serves, so a standalone node refuses the
+     * connection. Only a host that supports operator requests accepts it.
      */
     private static final Bytes HELLO =
             HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, Integer.MAX_VALUE, true));
@@ -149,7 +152,9 @@ final class HostConnections {
                 @Override
                 public void answered(Bytes frame) {
                     onFrame(frame);
-                    failed(address + ": it sent an unexpected response"); // No effect if the frame was the response.
+                    // If the frame was the expected response, the request is already complete and this call has no
+                    // effect.
+                    failed(address + ": it sent an unexpected response");
                 }
 
                 @Override

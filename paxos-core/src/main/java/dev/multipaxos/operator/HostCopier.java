@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the groups of a cluster of hosts, and turns them into a sequence of {@link BackupEntry entries}. Both a full
- * backup and a continuous backup use this class. It executes the catalog's log locally to learn which groups exist.
- * Owned by one thread.
+ * backup and a continuous backup use this class. To learn which groups exist, it copies and executes the log of the
+ * catalog (the replicated list of groups). Owned by one thread.
  */
 final class HostCopier {
     /** The maximum number of requests for data in flight. It bounds the memory that the responses need. */
@@ -98,7 +98,8 @@ final class HostCopier {
     }
 
     private void add(GroupEntry entry, long slot, long completeMillis) {
-        // Requests carry this group's cluster id, so that a later group with the same name rejects them.
+        // Each group has its own cluster id, which the requests carry. If the group is removed and another is created
+        // with the same name, the new group therefore rejects the requests.
         BootstrapConfig config = GroupFounding.of(entry, founding, BootstrapConfigCodec.clusterId(founding));
         MemberRequests requests =
                 probe.requests().forGroup(entry.name()).forCluster(BootstrapConfigCodec.clusterId(config));
@@ -110,7 +111,10 @@ final class HostCopier {
         return catalog.group();
     }
 
-    /** {@return a time such that the entries list every group that was created before it} */
+    /**
+     * {@return the time up to which the backup's list of groups is complete} The list has every group that was created
+     * before that time.
+     */
     long listedMillis() {
         return Math.max(listedMillis, catalog().completeMillis());
     }

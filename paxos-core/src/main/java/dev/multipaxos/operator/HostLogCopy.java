@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the backup directory of a host cluster up to date, as {@link LogCopy} does for nodes. The directory has the
- * same files, but each slot of its log is a batch of {@link BackupEntry entries} from many groups. The copy works in
- * rounds, each of which fetches the new slots of all groups. The batches are numbered, and a full backup gets the
- * number of the last batch that was written before the backup began. Owned by one thread.
+ * same files, but where a node's log files hold one slot, these files hold a batch of {@link BackupEntry entries} from
+ * many groups. The copy works in rounds, each of which fetches the new slots of all groups. The batches are numbered,
+ * and a full backup gets the number of the last batch that was written before the backup began. Owned by one thread.
  */
 final class HostLogCopy {
     private static final long ROUND_MILLIS = 500;
@@ -39,14 +39,16 @@ final class HostLogCopy {
     private final EntryBuffer entries = new EntryBuffer(this::append);
     private final Set<Integer> gaps = new HashSet<>(); // The groups that needed a snapshot since the last report.
     private final Set<Integer> restored = new HashSet<>(); // The groups that a restore has created.
-    private final Set<Integer> begun = new HashSet<>(); // The restored groups of which something has been copied.
+    // Those groups in "restored" whose data has already been copied, at least in part.
+    private final Set<Integer> begun = new HashSet<>();
     private @Nullable BackupHeader newest;
-    private boolean isStarting; // Whether a backup is being taken that depends on no earlier file.
+    // Whether the backup in progress is a fresh start, which depends on no earlier file.
+    private boolean isStarting;
     private boolean hasStarted; // Whether logs have been copied in this run.
     private boolean needsBackup; // Whether a file that a restore needs has disappeared.
     private long batch; // The last batch that was written.
-    // The lagging groups that the last BackupEntry.Behind listed; null if no such entry was written since the newest
-    // backup began.
+    // The lagging groups, as listed in the last entry of type BackupEntry.Behind. Null if no such entry was written
+    // since the newest backup began.
     private @Nullable Map<Integer, Long> behind;
 
     private HostLogCopy(
@@ -223,8 +225,8 @@ final class HostLogCopy {
     }
 
     /**
-     * Records that the directory has every command acknowledged before the round began. The groups for which that is
-     * not yet confirmed are listed in a {@link BackupEntry.Behind} entry.
+     * Records that the directory has every command acknowledged before the round began. If a group's copy is not yet
+     * known to be that complete, the group is listed as an exception, in a {@link BackupEntry.Behind} entry.
      */
     private void commit(HostCopier copier, long begunMillis) throws IOException {
         Map<Integer, Long> lagging = new HashMap<>();
@@ -242,8 +244,8 @@ final class HostLogCopy {
     }
 
     /**
-     * Reports the lag of the group that lags most, and slot counts that are summed over all groups. Also warns about
-     * gaps in the copied logs.
+     * Reports the status to the listener. The reported lag is the largest lag of any group, and the reported slots are
+     * sums over all groups. Also warns about gaps in the copied logs.
      */
     private void report(HostCopier copier, LagMonitor lag, long begunMillis) {
         List<GroupCursor> groups = copier.groups();

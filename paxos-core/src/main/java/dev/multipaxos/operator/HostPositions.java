@@ -165,8 +165,9 @@ final class HostPositions {
     }
 
     /**
-     * Asks the responding hosts to propose no commands for a while; 0 ends the pause. Failures are ignored, because the
-     * caller does not rely on the pause: it checks that the groups have not changed.
+     * Asks the responding hosts to propose no commands for {@code millis} milliseconds; 0 ends the pause. Failures are
+     * ignored, because the caller does not rely on the pause. The caller checks for itself that the groups have not
+     * changed.
      */
     void pause(int millis) throws IOException {
         awaitBriefly(latest.keySet().stream()

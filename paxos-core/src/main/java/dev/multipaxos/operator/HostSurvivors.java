@@ -86,8 +86,8 @@ final class HostSurvivors implements HostSource {
     }
 
     /**
-     * {@return whether the catalog of {@code host} records a storage id for {@code other} that differs from the actual
-     * storage id of {@code other}}
+     * {@return whether the catalog of {@code host} knows {@code other} by a different storage id than it actually has}
+     * If so, the two directories come from different clusters.
      */
     private static boolean disowns(Host host, Host other) {
         HostEntry known = host.catalog().catalog().host(other.source().node());
@@ -107,7 +107,7 @@ final class HostSurvivors implements HostSource {
     private Group recover(GroupEntry entry) throws IOException {
         List<Replica> replicas = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        // The number of surviving replicas that the selected catalog lists.
+        // The number of surviving replicas that are still current, according to the catalog of the best survivor.
         int current = 0;
         for (Host host : hosts) {
             int id = host.source().node();
@@ -204,7 +204,10 @@ final class HostSurvivors implements HostSource {
         return true;
     }
 
-    /** If no group has lost a command, the groups have the state that they had when the cluster stopped. */
+    /**
+     * The groups are consistent with each other if none has lost a command, because they then all have the state that
+     * they had when the cluster stopped.
+     */
     @Override
     public boolean isConsistent() {
         return groups.stream().allMatch(group -> group.report().state() == State.COMPLETE);

@@ -23,7 +23,9 @@ final class LagMonitor {
     private final LongSupplier currentMillis;
     private final long stallNanos;
     private final FollowListener listener;
-    private final long recordedSlot; // The directory once contained this slot, but may have lost it to corruption.
+    // The last slot according to the backup directory's progress record at startup. The log files may have lost this
+    // slot to corruption.
+    private final long recordedSlot;
     private long copiedSlot;
     private long clusterSlot;
     private long completeMillis; // All commands acknowledged before this time have been copied.
@@ -111,7 +113,8 @@ final class LagMonitor {
     }
 
     /**
-     * Records the state of a copy of many groups, each of which has its own confirmations.
+     * Records the combined progress of a copy that covers many groups. Such a copy tracks the quorums' confirmations
+     * itself, for each group.
      *
      * @param obstacle why some groups cannot be copied; empty if all groups advance
      */

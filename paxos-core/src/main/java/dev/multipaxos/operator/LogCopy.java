@@ -138,7 +138,8 @@ final class LogCopy {
     }
 
     /**
-     * Binds the probe to the cluster of the backups in the directory, and checks that they can be continued.
+     * Checks that the backups in the directory can be continued. Also makes {@code probe}, which discovers the members,
+     * accept only the cluster from which those backups were taken.
      *
      * @param only the name of the only group to copy; empty for a whole cluster
      * @return the newest header in the directory; null if there is none
@@ -158,8 +159,8 @@ final class LogCopy {
             }
             probe.expect(any, "the backups in " + directory.place());
             FileCheck progress = directory.checkProgress(null);
-            // The directory's progress record (see BackupProgress) may contain the cluster's instance id even if the
-            // backup does not.
+            // The instance id distinguishes clusters that have the same bootstrap configuration. The directory's
+            // progress record (see BackupProgress) may contain that id even if the backup does not.
             if (progress != null && progress.isIntact()) {
                 probe.learnInstance(progress.requireHeader().instanceId());
             }
@@ -256,8 +257,8 @@ final class LogCopy {
             return;
         }
         long last = directory.lastSlot();
-        // There is no gap if an earlier log file already has the slot. The slot was requested a second time only
-        // because a new log file starts right after each backup.
+        // There is no gap if an earlier log file already has the slot. That can happen because the log file that
+        // follows a backup starts right after the backup's slot, and so may repeat slots that were already copied.
         if (last >= next) {
             continueAt(last + 1);
             return;

@@ -66,7 +66,8 @@ record MemberRequests(
     }
 
     /**
-     * {@return a sender of requests to a host cluster's group with this name, or to its catalog if the name is null}
+     * {@return a copy that sends its requests to the named group of a host cluster} A null name selects the catalog,
+     * which is the group of all hosts.
      */
     MemberRequests forGroup(@Nullable String other) {
         return new MemberRequests(transport, hosts, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
@@ -116,7 +117,8 @@ record MemberRequests(
     }
 
     /**
-     * Asks a member to pass a linearizable read barrier, which needs a quorum.
+     * Asks a member for a read index. The member responds after a read barrier: it confirms with a quorum where the log
+     * ends, and executes the log up to there.
      *
      * @return a slot that the member has executed. The log up to this slot includes every command that was acknowledged
      *     before this call
@@ -131,8 +133,8 @@ record MemberRequests(
     /**
      * Obtains a read index from a member that runs an earlier library version. Such a member does not support the read
      * index request, and responds to it with its status. This method therefore sends an empty linearizable query, which
-     * makes the member pass the same read barrier. It does not matter if the authorizer or the state machine rejects
-     * the query, because that happens only after the barrier.
+     * causes the same read barrier. It does not matter if the authorizer or the state machine rejects the query,
+     * because that happens only after the barrier.
      */
     private CompletableFuture<Long> readIndexByQuery(String member) {
         return exchange(member, id -> new Query(id, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), 0)

@@ -26,8 +26,8 @@ final class OpenSessions implements RestoreSource.Visitor {
     private static final int ENDED_PER_SLOT = 1_000;
 
     /**
-     * The limits that apply to all sessions together are disabled here, so this table may keep a session that the
-     * cluster has evicted. That is harmless, because closing an evicted session has no effect.
+     * The session table. It has no limit on the number of sessions or on the total size of their results, so it may
+     * keep a session that the cluster has evicted. That is harmless, because closing an evicted session has no effect.
      */
     private final Sessions sessions = new Sessions(new SessionRules(
             SessionRules.STANDARD.timeoutMillis(), SessionRules.STANDARD.window(), Integer.MAX_VALUE, Long.MAX_VALUE));

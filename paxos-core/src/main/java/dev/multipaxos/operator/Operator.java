@@ -63,7 +63,7 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Starts an operator for hosts, or for the nodes of group 1, with the default limits.
+     * Starts an operator with the default limits. It can address hosts, and standalone nodes whose group id is 1.
      *
      * @param transport the transport that connects to the members. It must use TLS if the members require TLS. This
      *     method starts the transport on a loopback port that rejects all incoming connections, and {@link #close}
@@ -232,7 +232,7 @@ public final class Operator implements AutoCloseable {
      * @param hosts the addresses of some hosts, as {@code host:port}
      * @param progress receives the number of moves in progress in the whole cluster whenever that number has changed,
      *     on the thread that waits for a change
-     * @return the available changes
+     * @return an object whose methods make the changes
      */
     public PlacementChanges placement(List<String> hosts, LongConsumer progress) {
         return new PlacementChanges(new ClusterProbe(requests.forGroup(null), hosts), progress);
@@ -242,8 +242,8 @@ public final class Operator implements AutoCloseable {
      * Discovers all members and requests their status in parallel.
      *
      * @param members the addresses of some members, as {@code host:port}
-     * @param awaited selects, by id, the members that get the full timeout to respond. Once the first healthy member
-     *     has responded, the survey waits at most another half second for the members that are not selected
+     * @param awaited selects, by id, the members that get the full timeout to respond. The remaining members get at
+     *     most half a second more once the first healthy member has responded
      * @return the members and their status
      * @throws IOException if the thread is interrupted
      * @throws PaxosException.Unavailable if no node responds; the message gives the reason for each address

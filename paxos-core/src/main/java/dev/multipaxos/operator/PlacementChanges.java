@@ -92,7 +92,7 @@ public final class PlacementChanges {
         return value;
     }
 
-    /** Creates a group that is being restored. */
+    /** Creates a group for a restore. The group does not start until its data has been uploaded. */
     void createSeeded(CatalogCommand.Create create) throws IOException {
         run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create));
     }
@@ -109,7 +109,8 @@ public final class PlacementChanges {
         List<Integer> ids =
                 survey.members().stream().map(ClusterSurvey.Entry::id).toList();
         if (task == HostTask.MOVE && !ids.contains(number)) {
-            // Fail now, or the host that runs the move would wait until its deadline for the destination to join.
+            // Fail now. Otherwise the host that runs the move would assume that the destination is still joining, and
+            // would wait for it until the deadline.
             throw new PaxosException.NotExecuted("there is no host " + number + "; the hosts are " + ids);
         }
         String address = selectHost(survey, host);

@@ -251,7 +251,8 @@ public final class Restoration implements AutoCloseable {
 
     /**
      * {@return whether all restored groups had the restored state at one moment} If not, each group is still correct by
-     * itself, but one group may have a command that was submitted after a command that another group lacks.
+     * itself, but the groups are restored to different moments. One group may then contain a command, while another
+     * group lacks a command that was submitted earlier.
      */
     public boolean isConsistent() {
         return !(plan instanceof HostRestore hosts) || hosts.isConsistent();

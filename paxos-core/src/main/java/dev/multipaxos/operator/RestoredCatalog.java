@@ -23,12 +23,13 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Builds the catalog of a restored cluster of hosts. If the new hosts have the ids and zones of the old hosts, each
- * group keeps its hosts. Otherwise the replicas are spread over the zones, and then evenly over the hosts.
+ * Builds the catalog (the replicated list of hosts and groups) of a restored cluster of hosts. If the new hosts have
+ * the ids and zones of the old hosts, each group keeps its hosts. Otherwise the replicas are spread over the zones, and
+ * then evenly over the hosts.
  *
- * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get numbers that the
- * old cluster had not used. A state machine's own store (its database) is named after such a number, and must not get
- * the name of a store that the old cluster left behind.
+ * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get ids that the old
+ * cluster had not used. The reason is that a state machine's own store (its database) is named after such an id, and a
+ * new store must not get the name of one that the old cluster left behind.
  */
 final class RestoredCatalog {
     private final SnapshotPart.Header old;

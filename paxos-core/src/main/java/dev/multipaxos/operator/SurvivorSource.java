@@ -146,8 +146,8 @@ final class SurvivorSource implements RestoreSource {
         private SlotRanges slots = SlotRanges.EMPTY;
         private SlotRanges lost = SlotRanges.EMPTY;
         private long chosenUpTo;
-        // A snapshot from another member replaced the slots up to this one, so the journal does not show which values
-        // were chosen in them.
+        // The last slot of a snapshot that was received from another member. Up to this slot, the journal does not show
+        // which values were chosen.
         private long installed;
         private long top;
         private long stampMillis;

@@ -35,7 +35,8 @@ public final class Permission {
     }
 
     /**
-     * {@return why a client may not look up a group; null if it may perform any action that needs a lookup}
+     * {@return why a client may not look up a group; null if it may} A client may look up a group if it has at least
+     * one of the permissions to read, to propose and to operate.
      *
      * @param forGroup a result of {@link #forGroup}
      */
@@ -53,7 +54,7 @@ public final class Permission {
         return caller.name().isEmpty() ? "a client without a name" : "client " + caller.name();
     }
 
-    /** {@return a caller whose permissions are those that the given caller has for one group of a host} */
+    /** {@return a copy of the caller whose permission checks ask the authorizer about the named group of a host} */
     public static Caller forGroup(Caller caller, String group) {
         return caller.equals(Caller.ANYBODY)
                 ? caller

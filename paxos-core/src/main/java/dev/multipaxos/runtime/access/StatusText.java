@@ -128,7 +128,10 @@ public final class StatusText {
         return String.join("\n", fields);
     }
 
-    /** {@return the status of a group on a host as text} Of a failure, only its string form is kept. */
+    /**
+     * {@return the status of a group on a host as text} If the group has failed, only the string form of the exception
+     * is included.
+     */
     public static String write(GroupStatus status) {
         List<String> fields = new ArrayList<>();
         put(fields, "name", status.name());

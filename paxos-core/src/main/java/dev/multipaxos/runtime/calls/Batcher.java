@@ -71,7 +71,7 @@ public final class Batcher {
 
     private long waitingBytes;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
-    // when the clocks were last read; nanoTime can be negative, so the initial value 0 may be a future time
+    // When the clocks were last read. The initial value 0 may lie in the future, because nanoTime can be negative.
     private long clockReadNanos;
 
     /**
@@ -89,7 +89,9 @@ public final class Batcher {
         this.clock = clock;
     }
 
-    /** Receives the ids of the open sessions, which the {@link LogClock} has requested in order to renew them. */
+    /**
+     * Receives the ids of the open sessions. The {@link LogClock} has requested the ids in order to renew the sessions.
+     */
     public void onOpenSessions(List<Long> ids) {
         clock.onOpenSessions(ids);
     }
@@ -161,7 +163,9 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            clock.sessionRefresh().advanceTime(); // no command is waiting that would advance log time
+            // A timer is due, but it fires only in a batch. No command is waiting, so request a batch just for the
+            // timer.
+            clock.sessionRefresh().advanceTime();
             proposed = renewSessions(driver);
         }
         return proposed;
@@ -192,7 +196,8 @@ public final class Batcher {
 
     /**
      * Proposes separate batches of keep-alives for all sessions. Log time (the time given by the batches' timestamps)
-     * advances in large steps when it catches up with the wall clock, and would otherwise expire the sessions.
+     * advances in large steps when it catches up with the wall clock. Without the keep-alives, such a step would expire
+     * the sessions.
      */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();
@@ -312,9 +317,9 @@ public final class Batcher {
     }
 
     /**
-     * Makes a batch that is not full wait while this many slots are in flight; 0 holds all such batches. A host lowers
-     * the limit while other groups keep the disk and network busy. Under such a load, proposing earlier gains nothing
-     * and only makes the batches smaller.
+     * Sets a limit on the slots in flight. Once the limit is reached, only full batches are proposed. With a limit of
+     * 0, that is always the case. A host lowers the limit while other groups keep the disk and network busy. Under such
+     * a load, proposing earlier gains nothing and only makes the batches smaller.
      */
     public void limitSlotsInFlight(int most) {
         slotsInFlightMax = most;

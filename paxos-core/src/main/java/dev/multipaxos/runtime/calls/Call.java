@@ -71,7 +71,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         }
     }
 
-    /** {@return whether the call waits for the thread that writes snapshots} */
+    /** {@return whether the call cannot complete without the thread that writes snapshots} */
     boolean endsOnSnapshots() {
         return false;
     }

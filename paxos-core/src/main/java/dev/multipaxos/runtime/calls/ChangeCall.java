@@ -105,7 +105,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         }
     }
 
-    /** Records that the request cannot be sent because of the given node. */
+    /** Records that the request cannot be sent yet. {@code node} is the cause, for example an unreachable leader. */
     public void waits(int node, String why) {
         if (progress.stage() == Stage.WAITING) {
             progress = new MembershipChange.Progress(Stage.WAITING, node, 0, why);

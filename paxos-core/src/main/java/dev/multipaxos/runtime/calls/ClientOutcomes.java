@@ -34,8 +34,9 @@ public final class ClientOutcomes {
     private static final int SPARES_MAX = 64;
 
     /**
-     * {@link #flush} queues frames in the event loop's mailbox, and wakes the loop when it has finished. It also wakes
-     * the loop each time it has queued this many bytes, so that the loop drains the mailbox before it overflows.
+     * {@link #flush} queues frames in the event loop's mailbox, and wakes the loop when it has finished. During a long
+     * flush, the loop is also woken whenever this many more bytes have been queued, so that the loop drains the mailbox
+     * before it overflows.
      */
     private static final int WAKE_BYTES = 64 << 10;
 
@@ -197,7 +198,7 @@ public final class ClientOutcomes {
         mailbox.wake();
     }
 
-    /** Reports a client whose response exceeded the buffer limit. */
+    /** Reports that a client must be disconnected, because the queued responses have exceeded their limit. */
     public record ClientLost(long connection) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {

@@ -141,7 +141,8 @@ final class ClientQueries {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        // Whether a change feed request, or the query's first evaluation on a view, is running.
+        // Whether the query is running outside the apply thread. That is the case for a change feed request, and during
+        // the query's first evaluation on a view.
         private volatile boolean hasView;
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
@@ -258,8 +259,8 @@ final class ClientQueries {
         }
 
         /**
-         * Passes the query to a query thread. A watch query is registered at the slot at which the view is opened, so
-         * that the watch notices changes that happen while the query runs.
+         * Opens a view, and passes the query to a query thread. A watch query is registered for changes right away, and
+         * not after it has run, so that it misses no change that happens while it runs.
          */
         private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
             if (isEvaluating) {

@@ -210,8 +210,9 @@ public final class ClientService {
     }
 
     /**
-     * Withdraws a change that the authorizer has denied. Simply reporting the denial would not be enough: an earlier
-     * request for the same change may have been permitted, so the change may already be in the log.
+     * Withdraws a membership change that the authorizer has denied. Simply reporting the denial would not be enough. A
+     * client repeats its request, and an earlier repetition may have been permitted, so the change may already be in
+     * the log.
      */
     private static ChangeStatus withdraw(MembershipHandler by, ChangeRequest changeRequest, String refusal) {
         ChangeStatus said = by.change(changeRequest.asWithdrawn());
@@ -403,7 +404,8 @@ public final class ClientService {
         private final Caller caller;
         private long waitingBytes;
         private boolean asksForMembers;
-        private boolean operates; // an operator expects one response, and no notifications before it
+        // Whether the client is an operator. An operator expects exactly one response, so it gets no notifications.
+        private boolean operates;
 
         Client(long id, Caller caller) {
             this.id = id;

@@ -157,8 +157,8 @@ public final class Forwarder {
             }
         }
         if (!leading
-                // if all commands are rejected, refuse the whole frame too, because some senders do not support
-                // CommandRefused
+                // If every command was rejected, also send a refusal of the whole frame, because some senders do not
+                // support the CommandRefused messages that were sent above.
                 || pieces.count() == 0) {
             outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
             return;
@@ -170,7 +170,10 @@ public final class Forwarder {
         }
     }
 
-    /** The member that forwarded a frame. The member is notified of a refusal only if the entire frame is refused. */
+    /**
+     * The member that forwarded a frame. If the batcher drops commands, the member is notified only if those commands
+     * are the entire frame.
+     */
     private final class Origin implements Batcher.Origin {
         private final int from;
         private final long id;

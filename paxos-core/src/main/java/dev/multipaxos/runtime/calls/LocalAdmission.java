@@ -14,7 +14,9 @@ public final class LocalAdmission {
     private final Batcher batcher;
     private final PendingProposals proposals;
     private final long queuedBytesMax;
-    private long queuedBytes; // includes expired calls, which no longer count against the request budget
+    // The size of the commands that wait for a decision. It includes the commands of expired calls, which no longer
+    // count against the request budget.
+    private long queuedBytes;
     private long leaderChanges;
 
     public LocalAdmission(
@@ -30,7 +32,9 @@ public final class LocalAdmission {
         this.queuedBytesMax = queuedBytesMax;
     }
 
-    /** Discards the decisions that are in progress, because their commands are resent to the new leader. */
+    /**
+     * Ignores the outcome for the commands that still wait for a decision, because they are resent to the new leader.
+     */
     public void leaderChanged() {
         leaderChanges++;
     }

@@ -60,7 +60,8 @@ public final class PendingProposals {
     private long firstDeferred;
     // The session's floor (the lowest sequence number whose result is kept) when deferred commands were last resent.
     private long resentFrom;
-    private boolean lapses; // an idle session is abandoned instead of kept alive
+    // Whether an idle session is left to expire instead of being kept alive.
+    private boolean lapses;
 
     /**
      * Creates an instance without an open session.
@@ -185,7 +186,8 @@ public final class PendingProposals {
     /**
      * Records that a command was not executed because it reached the log before its predecessor.
      *
-     * @param sentFloor the floor that the command carried, which shows whether the command has since been resent
+     * @param sentFloor the session's floor when the command was sent. If it is below {@link #resentFrom}, the command
+     *     has been resent since
      */
     void onDeferred(long inSession, long sequence, long sentFloor) {
         if (inSession == session.id() && sentFloor >= resentFrom) {
@@ -193,7 +195,7 @@ public final class PendingProposals {
         }
     }
 
-    /** Resends all commands once the calls before the first deferred command have ended. */
+    /** If a command was deferred, resends all pending commands as soon as the calls before that command have ended. */
     private void resendDeferred() {
         if (firstDeferred != 0 && session.floor() >= firstDeferred) {
             firstDeferred = 0;
@@ -203,8 +205,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Fails the calls that were restricted to an earlier term of this node's leadership. {@code token} identifies the
-     * current term, and is 0 if this node does not lead.
+     * Handles the start or end of this node's term as leader. A call can be restricted to one term, and such a call
+     * fails once that term has ended. {@code token} identifies the current term, and is 0 if this node does not lead.
      */
     public void termChanged(long token) {
         term = token;

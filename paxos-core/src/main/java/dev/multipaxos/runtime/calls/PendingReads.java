@@ -172,10 +172,10 @@ public final class PendingReads {
     }
 
     /**
-     * Serves reads under the lease. If the clock shows that the lease is held, then every command acknowledged before
-     * that clock reading is in a slot that this node knows to be chosen. The reads arrived before the clock reading, so
-     * they miss no command that was acknowledged before they arrived. Without a lease, the reads are handled like
-     * linearizable reads.
+     * Serves reads under the leader's lease, without contacting other members. While this node holds the lease, every
+     * acknowledged command is in a slot that this node knows to be chosen. The lease is checked after the reads have
+     * arrived, so the reads miss no command that was acknowledged before they arrived. Without a lease, the reads are
+     * handled like linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());

@@ -83,7 +83,9 @@ public final class ProposalOutcomes {
     boolean ended(CommandReader command, Status status, Bytes answer) {
         if (command.kind() == Command.Kind.OPEN) {
             long asked = session.nonce();
-            if (asked == 0 || command.session() != asked) { // 0 means no pending OPEN, but a client's nonce may be 0
+            // The nonce is the random number that identifies an OPEN command. Here 0 means that no OPEN is pending, so
+            // it must not match a client's OPEN whose nonce happens to be 0.
+            if (asked == 0 || command.session() != asked) {
                 return false;
             }
             mailbox.add(new Opened(asked, answer.toByteBuffer().getLong()));

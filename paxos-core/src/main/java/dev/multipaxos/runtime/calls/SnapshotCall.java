@@ -20,9 +20,9 @@ public final class SnapshotCall extends Call<Long> {
     }
 
     /**
-     * {@return whether to delete the part of the log that is encrypted with old keys} Normally that part is kept as a
-     * fallback until the state machine has been restored from a snapshot once. If this method returns true, it is
-     * deleted even before then.
+     * {@return whether to delete the part of the log that is encrypted with old keys} Normally that part is kept until
+     * one restore from a snapshot has succeeded, in case the state machine cannot read its own snapshots. If this
+     * method returns true, the part is deleted even before then.
      */
     public boolean finishesKeyRotation() {
         return finishesKeyRotation;

@@ -14,7 +14,10 @@ import org.slf4j.Logger;
 record CheckpointLayout(Path root) {
     private static final Logger LOG = NodeLog.of(CheckpointLayout.class);
 
-    /** {@return the file with the start of the snapshot, up to the end of the manifest, which lists the files} */
+    /**
+     * {@return the file that holds the first part of the snapshot} That part ends with the manifest, which lists the
+     * storage engine's files.
+     */
     Path head() {
         return root.resolve("head");
     }
@@ -35,8 +38,8 @@ record CheckpointLayout(Path root) {
     }
 
     /**
-     * {@return the path of an incomplete download} Only such files are ever written to, because a complete file may be
-     * a hard link to a file of the store.
+     * {@return the path of an incomplete download} Data is written only to such paths. A complete file must not be
+     * modified, because it may be a hard link to a file of the state machine's store.
      */
     Path partial(Item item) {
         return root.resolve("partial-" + HexFormat.of().formatHex(item.sha256().toArray()));

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * Holds the snapshots of a {@link CheckpointStateMachine}. Such a snapshot, called a checkpoint, is a directory of hard
  * links to the files of the state machine's storage engine. The state machine recovers from its own store, so a
  * checkpoint exists only for other members and backups. The links keep files on the disk that the engine would
- * otherwise delete, so a checkpoint is deleted soon after its last use. Ordinary snapshot files, such as that of a
- * restored backup, are still served from the node's storage.
+ * otherwise delete, so a checkpoint is deleted soon after its last use. The node's storage may also hold an ordinary
+ * snapshot file, for example after a backup was restored. This class serves such files too.
  *
  * <p>Thread-safe. Files are deleted on the transfer thread, and never under the lock, which the event loop also takes.
  */
 public final class CheckpointStore implements SnapshotStore {
-    /** How long a checkpoint without readers is kept after it was created or last offered. */
+    /** How long a checkpoint without readers is kept after it was created or last offered to a member. */
     static final long UNUSED_NANOS = 30_000_000_000L;
 
     /** How long the files of an interrupted transfer are kept. This is longer than the receiver's longest backoff. */
@@ -87,7 +87,7 @@ public final class CheckpointStore implements SnapshotStore {
         return files;
     }
 
-    /** Sets the action that makes the transfer thread call {@link #step}, and runs it. */
+    /** Sets the action that makes the transfer thread call {@link #step}. Also runs that action once. */
     public void wakeBy(Runnable action) {
         wake = action;
         action.run();

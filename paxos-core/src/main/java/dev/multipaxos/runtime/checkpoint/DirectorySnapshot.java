@@ -67,7 +67,10 @@ final class DirectorySnapshot {
         return new ExtentReader(onClose);
     }
 
-    /** Checks each file that is read from its start to its end. The reader holds no open file between two reads. */
+    /**
+     * Reads the snapshot. If a file is read sequentially from start to end, its checksum is verified. The reader holds
+     * no open file between two reads.
+     */
     private final class ExtentReader implements SnapshotStore.Reader {
         private final CRC32C crc = new CRC32C();
         private long checkedUpTo;

@@ -66,8 +66,8 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
     }
 
     /**
-     * {@return the end of the range that can be requested now} The range is empty while a local file is being examined
-     * for reuse.
+     * {@return the offset up to which bytes can be requested from the sender now} While a local file is being examined
+     * for reuse, this is the current position, so nothing is requested.
      */
     public long wantedUpTo() {
         return file == null ? id.bytes() : hasLocalWork() ? position() : start + file.bytes();
@@ -91,7 +91,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         }
     }
 
-    /** Uses the bytes up to {@link #wantedUpTo}, and ignores the rest. */
+    /** Writes the received bytes up to {@link #wantedUpTo}, and ignores the rest. */
     @Override
     public void write(byte[] source, int offset, int length) throws StorageException {
         fetchedBytes += length;
@@ -118,7 +118,8 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
             out.write(source, offset, length);
         }
         start += length;
-        // The head's size is unknown. To keep the work linear, parse again only when the received bytes have doubled.
+        // The head's size is known only once it can be parsed. Each attempt parses from the start, so to keep the total
+        // work linear, try again only when the number of received bytes has doubled.
         if (start >= Math.min(2 * parsedBytes, id.bytes())) {
             parsedBytes = start;
             SnapshotHead head = parseHead();

@@ -16,7 +16,10 @@ import java.util.Map;
 final class LocalFiles {
     private final Map<Long, List<Path>> bySize = new HashMap<>();
 
-    /** The hashes computed so far. Without them, files of equal size would be read once for each wanted file. */
+    /**
+     * The hashes computed so far. Without this cache, a local file would be read again for each wanted file of the same
+     * size.
+     */
     private final Map<Path, Bytes> hashes = new HashMap<>();
 
     LocalFiles(List<Path> files) {

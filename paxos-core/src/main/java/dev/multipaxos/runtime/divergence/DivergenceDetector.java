@@ -137,8 +137,9 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Called after a snapshot is restored, to forget that this node has agreed with the majority. Like a restart, a
-     * restore may change the order in which the same state is encoded.
+     * Called after a snapshot is restored, to forget that this node has agreed with the majority. A differing digest
+     * stops the node only if the node has agreed before. That agreement no longer counts, because a restore, like a
+     * restart, may change the order in which the same state is encoded.
      */
     public void restored() {
         agreed.clear();
@@ -208,8 +209,8 @@ public final class DivergenceDetector {
             report(difference, "No majority agrees, so no member stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
             stop(difference);
-            // another process may encode equal state differently, for example if the encoding depends on object
-            // identity or the host name
+            // Otherwise the node continues, because the difference may be harmless. Another process may encode equal
+            // state differently, for example if the encoding depends on object identity or the host name.
         } else {
             report(
                     difference,
@@ -237,8 +238,8 @@ public final class DivergenceDetector {
     }
 
     /**
-     * {@return the group that contains a majority of the members that have a state machine; members that have not
-     * reported count toward the total}
+     * {@return the members that agree on one digest, if they are a majority of all members that have a state machine}
+     * Members that have not reported count toward the total.
      */
     private @Nullable DigestGroup majority(List<DigestGroup> digestGroups) {
         Set<Integer> holders = context.holders();

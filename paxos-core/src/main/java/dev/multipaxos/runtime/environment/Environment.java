@@ -73,8 +73,8 @@ public interface Environment {
     int digestMarks();
 
     /**
-     * {@return a number that keeps this member's session distinct from the sessions of earlier members} Several members
-     * may use the same storage one after another, without a restart of the process.
+     * {@return a number that keeps this member's session distinct from the sessions of earlier members} A host may
+     * leave a group and rejoin it as a new member, on the same storage and without restarting.
      */
     long sessionSeed();
 

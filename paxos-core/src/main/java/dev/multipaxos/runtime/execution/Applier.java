@@ -67,7 +67,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** A request to capture the current state for a snapshot, if the last executed slot is after {@code above}. */
+    /** A request to capture the state for a snapshot, provided that a slot after {@code above} has been executed. */
     private record Capture(Consumer<CapturedState> writer, long above) implements Task {
         @Override
         public void run(Applier apply) {
@@ -140,7 +140,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** Reports a read that has run, but whose result must not be returned. */
+    /** Reports a read whose result must not be returned, for example because the lease ended while the read ran. */
     public record NotAnswered(ReadTask read) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -381,9 +381,10 @@ public final class Applier implements Job {
     }
 
     /**
-     * {@return the last executed slot} A caller may already have received a result from a slot that is still being
-     * executed. In that case, this method returns that slot instead, so that the caller never sees a slot earlier than
-     * the one that produced its result. Any thread may call this.
+     * {@return the slot to report to callers, which is normally the last executed slot} A caller may already have
+     * received a result from a slot that is still being executed. In that case, this method returns that unfinished
+     * slot, so that the caller never sees a slot earlier than the one that produced its result. Any thread may call
+     * this.
      */
     public long shownUpTo() {
         return Math.max(executed, completionSink.answeredUpTo());

@@ -4,8 +4,8 @@ import dev.multipaxos.StateMachine;
 import java.time.Instant;
 
 /**
- * A position in the log. All commands of a slot share one instance, because allocating an instance for each command
- * would cost more than the command's session bookkeeping.
+ * The position in the log that is passed to the state machine. All commands of a slot share one instance, because an
+ * allocation for each command would cost more than updating the session table for that command.
  */
 final class ApplyContext implements StateMachine.Context {
 

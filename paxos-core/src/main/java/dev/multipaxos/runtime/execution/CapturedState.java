@@ -34,8 +34,8 @@ public record CapturedState(
         Snapshot application) {
 
     /**
-     * The first slot that the initial members decide. If the membership has changed since then, the new membership is
-     * stored in the snapshot's header.
+     * The first slot on which the initial members vote. If the membership has changed since then, the snapshot stores
+     * the new membership in its header.
      */
     static final long FOUNDING_SLOT = 1;
 

@@ -39,8 +39,8 @@ public final class ChosenMembers {
     }
 
     /**
-     * Replaces the initial members when the bootstrap configuration is corrected, while the log is still empty ({@code
-     * docs/decisions/0032-founded-anew-until-it-has-voted.md}).
+     * Replaces the initial members after the operator has corrected the bootstrap configuration. Such a correction is
+     * possible only while the log is empty ({@code docs/decisions/0032-founded-anew-until-it-has-voted.md}).
      *
      * @param founders the corrected initial members
      */

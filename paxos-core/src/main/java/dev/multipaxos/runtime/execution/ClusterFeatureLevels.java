@@ -42,7 +42,8 @@ public final class ClusterFeatureLevels {
     }
 
     /**
-     * Raises the levels to those in the log, a snapshot, the state machine's own store or the bootstrap configuration.
+     * Raises the levels. The new levels come from the log, a snapshot, the state machine's own store or the bootstrap
+     * configuration.
      *
      * @param where the source of the levels, for the error message
      * @param levels the levels that all members support from that point in the log on

@@ -14,9 +14,10 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /**
- * Computes digests of the state machine's results and state for each interval of the log, so that members can detect
- * divergence ({@code docs/decisions/0043-copies-that-differ.md}). The boundaries of the intervals follow from log time
- * (the timestamps of the batches), and so are the same on every member.
+ * Divides the log into intervals, and computes digests (hashes) of the state machine's results and state for each
+ * interval. Members compare these digests to detect divergence ({@code docs/decisions/0043-copies-that-differ.md}). The
+ * boundaries of the intervals follow from log time (the timestamps of the batches), and so are the same on every
+ * member.
  *
  * <p>Owned by the apply thread.
  */

@@ -295,8 +295,8 @@ public final class Execution<C, R> implements SlotExecution {
                     case EXECUTE -> {
                         if (levels.now().level() >= FeatureLevels.ORDER.level()
                                 && sessions.awaitsPredecessor(command.session(), command.sequence())) {
-                            // The previous command of the session must be executed first. Clients of all versions
-                            // resend a command after this status.
+                            // The previous command of the session must be executed first. Report UNKNOWN, because
+                            // clients of all versions resend a command after that status.
                             resultSink.ended(command, Status.UNKNOWN, Bytes.EMPTY);
                             return;
                         }
@@ -430,8 +430,9 @@ public final class Execution<C, R> implements SlotExecution {
 
     private Snapshot snapshot(long slot) {
         Snapshot snapshot = stateMachine.snapshot();
-        // The journal will be trimmed up to this slot, and a restart deletes the checkpoint. After a restart, only the
-        // state machine's own store has the slot, so the store must have made it durable.
+        // A checkpoint (a snapshot made of the store's files) lets the journal be trimmed up to this slot, but a
+        // restart deletes the checkpoint. Only the state machine's own store then has the slot, so the store must have
+        // made the slot durable.
         if (snapshot instanceof CapturedCheckpoint checkpoint
                 && durable instanceof CheckpointStateMachine
                 && durableSlot() < slot) {
@@ -576,7 +577,8 @@ public final class Execution<C, R> implements SlotExecution {
     public void serve(Bytes request, EncodedService.Requester requester) {
         try {
             if (isWitness()) {
-                requester.redirect(); // a witness leads only until it has transferred leadership
+                // A witness never leads, so the sender must try the actual leader.
+                requester.redirect();
             } else if (service == null || !service.serve(decode(request), requester)) {
                 requester.reject("its state machine does not handle this request");
             }
@@ -599,9 +601,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return the next log time that the state machine or the session table is waiting for; {@link LogEvents#NEVER} if
-     * neither is waiting} A batch is needed at that time, because only batches advance log time. Any thread may call
-     * this.
+     * {@return the log time at which the next timer of the state machine or of the session table is due;
+     * {@link LogEvents#NEVER} if there is no timer} The leader must propose a batch at that time, because only batches
+     * advance log time. Any thread may call this.
      */
     public long timerMillis() {
         return timerMillis;
@@ -632,7 +634,7 @@ public final class Execution<C, R> implements SlotExecution {
         return levels;
     }
 
-    /** {@return the assigned node ids and the cursors of the change feed} */
+    /** {@return the library's own replicated state: the assigned node ids and the cursors of the change feed} */
     public GroupMetadata metadata() {
         return metadata;
     }

@@ -32,8 +32,9 @@ final class ResponseEncoder<R> {
 
     /**
      * The stack size for retrying an encoding that overflowed the stack. The maximum recursion depth depends on the
-     * stack size and on JIT compilation, so one member may fail where another succeeds. If a result overflows even this
-     * stack, for example because it contains a cycle, encoding fails on every member.
+     * stack size and on JIT compilation, so one member may fail where another succeeds. The retry on a large stack
+     * evens this out: a result that overflows even this stack, for example because it contains a cycle, fails on every
+     * member.
      */
     private static final long LARGE_STACK_BYTES = 64L << 20;
 

@@ -61,7 +61,7 @@ public final class SnapshotInput extends InputStream {
         if (at < piece.length()) {
             return true;
         }
-        // restore may have set the interrupt flag; reading would then close the file
+        // The state machine's restore method may have set the interrupt flag. A read would then close the file.
         boolean interrupted = InterruptFlag.clear();
         try {
             piece = reader.read(next, PIECE_BYTES);

@@ -189,8 +189,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     }
 
     /**
-     * Verifies the newest promoted snapshot from end to end. This check must pass before any other snapshot is deleted
-     * in favor of the newest.
+     * Reads the newest promoted snapshot completely, to check that it is intact. This check must pass before the node
+     * relies on that snapshot and deletes another one.
      *
      * @return the snapshot's slot; 0 if there is no promoted snapshot, or if the snapshot cannot be read completely
      */
@@ -239,7 +239,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
         }
         for (int i = 0; i < header.configurations(); i++) {
             SnapshotPart.Configuration configuration = SnapshotCodec.readConfiguration(in);
-            // An earlier version omits the name when it writes a snapshot.
+            // Ignore the cluster's name, because earlier library versions omit it when they write a snapshot.
             if (!configuration.founding().withName(founding.name()).equals(founding)
                     || configuration.firstSlot() > id.slot() + 1) {
                 throw bad(id, "it belongs to a cluster that was bootstrapped as " + configuration.founding(), null);

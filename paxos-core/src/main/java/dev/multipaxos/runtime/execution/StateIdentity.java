@@ -25,8 +25,8 @@ public final class StateIdentity {
     private final GroupMetadata metadata;
 
     /**
-     * Creates the tracker. The group's metadata is stored in the same entry of the store as the binding, because
-     * earlier library versions reject a store that has unknown entries.
+     * Creates the tracker. It also stores the group's metadata, in the same store entry as the binding. A separate
+     * entry is not possible, because earlier library versions reject a store that has unknown entries.
      */
     StateIdentity(GroupMetadata metadata) {
         this.metadata = metadata;
@@ -83,8 +83,9 @@ public final class StateIdentity {
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
         } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
-            // an earlier library version has applied further slots; one of those slots may have opened the first
-            // session, which determines the instance id
+            // The instance id is determined when the cluster's first session is opened. That had not happened when the
+            // binding was written, but an earlier library version has applied further slots since, and one of them may
+            // have opened the session.
             instanceId = InstanceId.UNKNOWN;
         } else {
             instanceId = binding.instanceId();

@@ -59,7 +59,8 @@ public final class FeedService {
     }
 
     /**
-     * Serves a request that has passed a linearizable read barrier. Any thread may call this.
+     * Serves a request. The caller has already waited until this member is up to date, as for a linearizable read. Any
+     * thread may call this.
      *
      * @return a future that completes on any thread of the node, and fails only if the member stops
      */
@@ -125,7 +126,8 @@ public final class FeedService {
     private final class FeedCall extends HeldCall<FeedResponse> {
         private final FeedRequest request;
         private final ArrayDeque<Integer> unasked = new ArrayDeque<>();
-        private final List<Integer> undecided = new ArrayList<>(); // the asked members that may have the page
+        // The members that were asked, and have not confirmed that they lack the page.
+        private final List<Integer> undecided = new ArrayList<>();
         private Stage stage = Stage.BUSY;
         private long dueNanos;
         private long id;

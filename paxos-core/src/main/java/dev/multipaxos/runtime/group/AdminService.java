@@ -61,8 +61,8 @@ final class AdminService implements AdminHandler {
      */
     private static final int SLOTS_MAX = 8_192;
     /**
-     * The maximum frame size is divided by this number to get the byte limit for one response to a request for the log.
-     * The values may use that many bytes, and their headers may use as many again.
+     * In one response to a request for the log, the values may fill {@code 1 / SHARE} of the largest frame. Their
+     * headers may use as many bytes again.
      */
     private static final int SHARE = 4;
 

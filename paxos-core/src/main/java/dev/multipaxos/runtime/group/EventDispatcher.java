@@ -234,8 +234,8 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             throw refused;
         }
         // Record the refusal durably. Peers recognize a stale copy of a data directory because it holds less data than
-        // they have seen in the original. The directory grows with each start, so without this record the peers would
-        // eventually accept the stale copy.
+        // they have seen in the original. Each start adds data to the copy. If the node could keep starting, the copy
+        // would eventually hold enough data for the peers to accept it.
         parts.storage().refuse(refused);
     }
 

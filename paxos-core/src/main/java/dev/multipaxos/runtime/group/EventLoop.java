@@ -192,7 +192,8 @@ public final class EventLoop {
         leadership.notice();
         leadership.leadershipTransfers().notice();
         submit();
-        lease.heldUntil(replica.leaseUntil()); // publish the lease state before sending a promise that ends the lease
+        // A promise to a candidate ends this node's lease. Publish the lease state before such a promise is sent.
+        lease.heldUntil(replica.leaseUntil());
         OutOfLine.run(driver::endTurn);
         leadership.notice();
         while (submit()) { // records that became durable have freed capacity
@@ -277,7 +278,9 @@ public final class EventLoop {
         monitors.witnessSnapshots().sweep(nowNanos);
     }
 
-    /** Expires overdue calls while the loop is blocked on the disk and cannot expire them itself. */
+    /**
+     * Expires overdue calls. Called while the loop is blocked on the disk, when its regular deadline check cannot run.
+     */
     void expireCalls() {
         long nowNanos = time.nanoTime();
         expireCalls(nowNanos);

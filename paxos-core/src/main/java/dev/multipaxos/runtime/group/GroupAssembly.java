@@ -195,7 +195,8 @@ public final class GroupAssembly {
         handshake.require(execution.levels().now());
         FeatureLevels votedFor =
                 FeatureLevelUpgrade.raisedBy(recoveredState.durable().entries());
-        // this node voted for a value that raises the feature levels, and that value may still be chosen
+        // If this node has voted for a value that raises the feature levels, that value may still be chosen. Peers must
+        // therefore already support the raised levels.
         if (votedFor != null) {
             handshake.require(votedFor);
         }
@@ -655,7 +656,7 @@ public final class GroupAssembly {
         return upgrade;
     }
 
-    /** Keeps this node out of elections while a lease from a previous run may still be valid. */
+    /** Keeps this node out of elections while a lease that it granted before its restart may still be valid. */
     private void awaitLeases(long nanos) {
         if (nanos > 0) {
             LOG.info(

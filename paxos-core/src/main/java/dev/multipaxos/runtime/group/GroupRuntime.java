@@ -529,9 +529,10 @@ public final class GroupRuntime<C, R> {
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
-        // Record up to which slot the log is chosen. If a snapshot or the state machine's store were ahead of the
-        // recorded slot, the next start could not tell whether the votes in between hold the chosen values. The cursors
-        // of the change feed read their commands from those votes.
+        // The change feed reads commands from the votes in the journal, but a vote is known to hold the chosen value
+        // only up to the slot that the journal records as chosen. Bring that record up to date. Otherwise, if a
+        // snapshot or the state machine's store were ahead of the record, the next start could not trust the votes in
+        // between.
         if (hasCursors()
                 && Objects.requireNonNull(ending.get()).cause() == null
                 && !replica().isRebuilding()) {
@@ -540,7 +541,7 @@ public final class GroupRuntime<C, R> {
         notifyIfStopped();
     }
 
-    /** {@return whether a cursor of the change feed keeps the journal} */
+    /** {@return whether the change feed has a cursor, which keeps the journal from being trimmed past its position} */
     public boolean hasCursors() {
         return assembly.execution().metadata().retainedFrom() != Long.MAX_VALUE;
     }

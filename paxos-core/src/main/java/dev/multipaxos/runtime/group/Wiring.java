@@ -80,8 +80,8 @@ public interface Wiring {
     }
 
     /**
-     * Returns the storage id of an initial member. Used if that member has not contacted the leader since the leader
-     * started.
+     * Returns the storage id of an initial member. A membership change needs this id, and the leader uses this method
+     * if the member has not contacted it since the leader started.
      *
      * @param node the initial member
      * @return the storage id that the member wrote into the log, or 0 if it has written none. A member can write its id

@@ -151,8 +151,8 @@ final class CatalogDriver implements PooledGroup {
     }
 
     /**
-     * Throws if this host is configured as a witness although the catalog assigns it full replicas. The groups may
-     * depend on the state of those replicas.
+     * Throws if this host is configured as a witness although the catalog assigns it full replicas (replicas with a
+     * state machine). The groups may depend on the state of those replicas.
      */
     void checkRole() {
         if (host.settings().isWitness() && host.catalog().hasFullReplicas(host.self())) {
@@ -160,7 +160,7 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
-    /** Any thread may call this. */
+    /** {@return the problems with where the groups run, such as too few replicas} Any thread may call this. */
     List<String> placementProblems() {
         return placement.problems();
     }
@@ -270,7 +270,8 @@ final class CatalogDriver implements PooledGroup {
     private void announce() {
         isAnnouncing = true;
         HostSettings own = host.settings();
-        // Catalog format 1 ignores roles, so a witness lists no types to keep groups from being placed on it.
+        // Catalog format 1 ignores roles, so it would treat a witness like any other host. A witness therefore lists no
+        // group types, which keeps groups from being placed on it.
         List<String> types = own.isWitness()
                 ? List.of()
                 : own.types().stream().map(GroupType::name).toList();

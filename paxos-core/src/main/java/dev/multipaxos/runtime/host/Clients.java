@@ -120,9 +120,9 @@ final class Clients {
 
     /**
      * Handles a command or query. A group responds to some requests without asking the authorizer, for example to name
-     * its leader. Those responses must not reach unauthorized clients. The first request of a connection therefore
-     * waits until the authorizer has permitted the client to use the group at all. A client without that permission
-     * gets the same response as for an unknown group id.
+     * its leader. Those responses must not reach unauthorized clients. A connection's first request to a group
+     * therefore waits until the authorizer has confirmed that the client has some permission for that group. A client
+     * without that permission gets the same response as for an unknown group id.
      */
     private void onRouted(long connection, Caller caller, ClientMessage.Routed routed) throws WireException {
         Bytes frame = routed.frame();

@@ -135,8 +135,9 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Without restarting, a host may be removed from a group and added again as a different member. The new member
-     * executes the slot that opened the old member's session, and must not mistake that session for its own.
+     * Derives the seed from the member id, because a host may be removed from a group and added again as a different
+     * member, without restarting. The new member executes the slot that opened the old member's session, and must not
+     * mistake that session for its own.
      */
     @Override
     public long sessionSeed() {
@@ -144,8 +145,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Renewing an idle session would keep the group from becoming quiescent. The session is therefore renewed only if
-     * the state machine handles the end of sessions.
+     * Renewing an idle session would keep the group from becoming quiescent (idle). The session is therefore renewed
+     * only if the state machine handles the end of sessions.
      */
     @Override
     public boolean renewsIdleSession() {

@@ -21,8 +21,8 @@ final class GroupLoop {
     private static final int FEW_SLOTS = 8;
 
     /**
-     * After a follower has forwarded a command or requested a read index, the leader notifies its followers of each
-     * chosen slot immediately, for this many election timeouts.
+     * A follower that has forwarded a command or requested a read index is probably waiting for slots to be chosen. For
+     * this many election timeouts after such a request, the leader therefore announces each chosen slot immediately.
      */
     private static final int AWAITED_ELECTIONS = 4;
 
@@ -103,8 +103,9 @@ final class GroupLoop {
     }
 
     /**
-     * Periodically requests a read index if this member is a follower on which a read or a watch waits for later slots.
-     * A busy leader defers its commit notifications, and the request makes the leader send them immediately.
+     * Keeps a follower informed of chosen slots while a read or a watch is waiting for them. A busy leader normally
+     * delays announcing chosen slots. This method periodically requests a read index, because such a request makes the
+     * leader announce them immediately.
      *
      * @return whether a request must be sent
      */

@@ -64,7 +64,8 @@ final class GroupReconciler {
     private final HostLoop loop;
     private final Parts host;
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
-    private final @Nullable HostedType<?, ?, ?> witness; // On a witness, this replaces the type of every group.
+    // On a witness host, the type that is used for every group instead of the group's own type.
+    private final @Nullable HostedType<?, ?, ?> witness;
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
@@ -74,8 +75,8 @@ final class GroupReconciler {
     // The restored groups that are ready for the upload of their data.
     private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>();
     private boolean isCurrent;
-    // The groups that left this host before the local catalog was known to be up to date. Their stores may not be
-    // closed yet.
+    // The groups that left this host before the local catalog was known to be up to date. Their stores may still be
+    // open, so deleteOrphanedStores must skip them.
     private final Set<Integer> leftBeforeCurrent = new HashSet<>();
 
     GroupReconciler(HostLoop loop, Parts host) {
@@ -173,9 +174,10 @@ final class GroupReconciler {
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
-        // In a restored directory, the catalog assigns replicas to this host before the host has registered its storage
-        // id there. These replicas must not open until the host has registered. Otherwise the host could vote, be
-        // restored again, and then vote without remembering its earlier promises.
+        // After a restore from a backup, the catalog assigns replicas to this host before the host has registered its
+        // storage id in the catalog. These replicas must not open until the host has registered. Otherwise the host
+        // could vote, be restored again without anyone noticing, and then vote without remembering its earlier
+        // promises.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {

@@ -23,7 +23,8 @@ final class GroupView {
     private volatile long movedNanos;
     private volatile int lagSeconds;
     private long executedUpTo;
-    private long awaitedSlot; // The lag is measured as the time that it takes to execute this slot.
+    // A slot that was known to be chosen but not yet executed. The lag is the time until this slot is executed.
+    private long awaitedSlot;
     private int awaitedSeconds;
     private long countedUpTo;
     private long triedNanos;

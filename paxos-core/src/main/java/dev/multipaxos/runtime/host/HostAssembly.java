@@ -22,9 +22,9 @@ import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 
 /**
- * The components that {@link HostRuntime} creates and {@link HostLoop} runs. Every other class declares the few that it
- * uses in its own {@code Parts} record. {@code limits} holds the host's configured limits. If the host has joined a
- * cluster with larger limits, {@code limits} holds the cluster's limits instead.
+ * The components that {@link HostRuntime} creates and {@link HostLoop} runs. Every other class of the host lists the
+ * components that it uses in its own {@code Parts} record. {@code limits} holds the host's configured limits. If the
+ * host has joined a cluster with larger limits, {@code limits} holds the cluster's limits instead.
  */
 record HostAssembly(
         HostSettings settings,

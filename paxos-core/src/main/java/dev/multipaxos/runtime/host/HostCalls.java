@@ -97,9 +97,9 @@ public final class HostCalls {
     }
 
     /**
-     * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with
-     * regard to zones and witnesses. The switch cannot happen while some hosts run an earlier version. The wait
-     * therefore has a deadline. All calls share that deadline, so that only the first calls after a start are delayed.
+     * Waits for the catalog to switch to format 2, so that the first groups of a new cluster are placed with regard to
+     * zones and witnesses. The switch cannot happen while some hosts run an earlier version. The wait therefore has a
+     * deadline. All calls share that deadline, so that only the first calls after a start are delayed.
      */
     private CompletableFuture<Boolean> afterFirstUpgrade() {
         if (catalog.isUpgraded()) {
@@ -132,8 +132,9 @@ public final class HostCalls {
 
     /**
      * Returns the requested number of replicas, or by default one per host, up to three. While the catalog has format
-     * 1, a group cannot gain replicas later, so the count of hosts must not be too low. The count therefore includes
-     * hosts that are still joining, and is taken only after the local catalog has caught up.
+     * 1, a group cannot gain replicas later, so overlooking a host would leave the group too small permanently. The
+     * hosts are therefore counted only after the local catalog has caught up, and hosts that are still joining are
+     * included.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {
@@ -290,8 +291,8 @@ public final class HostCalls {
     }
 
     /**
-     * Returns whether a host has been removed. Normally the log shows this. A host that retires itself may instead be
-     * stopped by a peer's refusal before it reads the removal in the log.
+     * Returns whether a host has been removed. Normally the catalog's log shows this. If this host is retiring itself,
+     * however, a peer may refuse it as a removed member, and so stop it, before it has read the removal in the log.
      */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();
@@ -378,10 +379,7 @@ public final class HostCalls {
         return Duration.ofNanos(Math.max(1, deadlineNanos - host.time().nanoTime()));
     }
 
-    /**
-     * Waits for a group to open. The number of calls that wait for one group has the same limit as the number of
-     * pending calls of a running group.
-     */
+    /** Waits for a group to open. At most as many calls may wait for the group as could be pending once it runs. */
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());
         CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most

@@ -181,7 +181,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         }
     }
 
-    /** A long pause does not count towards session expiry, because the host could not receive requests during it. */
+    /**
+     * Reads the clock, and advances the host's running time. A long pause of the process is not added in full: it must
+     * not count towards session expiry, because the host could not receive requests during the pause.
+     */
     private void readClock() {
         long now = parts.time().nanoTime();
         long running = runningNanos + Math.min(now - nowNanos, TimeUnit.MILLISECONDS.toNanos(LogClock.NEAR_MILLIS));
@@ -316,8 +319,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
     /**
      * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
-     * it can miss a brief shortage that a group has seen. If the two levels differ, the loop must therefore tell the
-     * group the current level, or the group would not learn that the shortage has ended.
+     * it can miss a brief shortage that a group has seen. The loop would then see no change to report, and the group
+     * would never learn that the shortage has ended. If the group's level differs from the loop's, the loop therefore
+     * sends the group the current level.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;

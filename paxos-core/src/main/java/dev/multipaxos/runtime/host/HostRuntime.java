@@ -183,7 +183,9 @@ public final class HostRuntime {
                 CatalogMachine.COMMANDS,
                 CatalogMachine.ANSWERS,
                 settings.joinConfig(),
-                settings.isWitness() ? -1 : 0)); // A full host takes over if a witness leads the catalog.
+                // The leader priority. A witness host keeps only the logs of the application's groups. It can lead the
+                // catalog, but its lower priority makes any other host take over.
+                settings.isWitness() ? -1 : 0));
         if (completed.node() > HostEntry.ID_MAX) {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
@@ -278,8 +280,8 @@ public final class HostRuntime {
     }
 
     /**
-     * {@return this host's node of the catalog, the group that lists all hosts and groups} This node owns the host's
-     * identity, connections and disk.
+     * {@return this host's node of the catalog} The catalog is the group that lists all hosts and groups. This node
+     * owns the host's identity, connections and disk.
      */
     public GroupRuntime<?, ?> catalogNode() {
         return parts.catalogNode();

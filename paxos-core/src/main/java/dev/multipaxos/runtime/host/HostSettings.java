@@ -51,7 +51,8 @@ public record HostSettings(
         boolean isWitness) {
 
     public HostSettings {
-        version = isWitness ? Integer.MAX_VALUE : version; // A witness supports every application version.
+        // A witness runs no application code, so it supports every application version.
+        version = isWitness ? Integer.MAX_VALUE : version;
     }
 
     /**

@@ -370,8 +370,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         loop.tickScheduler().remove(place);
         if (run != null && member != null && part != null) {
             if (cause == null && member.node().hasCursors()) {
-                // Leave the fast path first, because the member records up to which slot its log is chosen when it
-                // stops.
+                // Leave the fast path (SlotPath) first. When the member stops, it records up to which slot its log is
+                // chosen.
                 run.closePath();
             }
             member.node().stop(cause);
@@ -418,8 +418,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * Handles a change in host reachability. The host schedules a visit (periodic check) of the group, and visits
-     * groups without a reachable leader first.
+     * Handles a change in host reachability. Schedules a visit, in which the host checks the group and gives it timer
+     * ticks. If the group has no reachable leader, the visit happens as soon as possible.
      */
     void onHostsChanged() {
         int leader = view.leader();

@@ -52,7 +52,10 @@ final class LeaderBalancer {
 
     private static final long LEADERLESS_NANOS = 5_000_000_000L;
 
-    /** For this long, a leader that an operator has chosen is exempt from balancing and from the group's preference. */
+    /**
+     * After an operator has chosen a group's leader, leadership is not transferred away for this long, neither to
+     * balance the load nor to return it to the preferred host.
+     */
     private static final long PINNED_NANOS = 600_000_000_000L;
 
     /**

@@ -90,7 +90,8 @@ final class OperatorRequests {
         this.host = host;
         this.uploads = new SeedUploads(host.journal());
         this.calls = loop.calls();
-        // Tickets differ between runs of the host, so that an operator never gets the outcome of another change.
+        // Start the ticket numbers at a different value in each run of the host. Otherwise an operator that polls
+        // across a restart could get the outcome of another change.
         this.lastTicket = new SplittableRandom(host.catalogNode().identity().bootCount()).nextInt(1 << 30);
         this.groups = groups;
         this.clients = clients;
@@ -428,7 +429,8 @@ final class OperatorRequests {
         }
         return change.handle((result, failure) -> {
                     if (failure == null) {
-                        // The slot field reports whether a cancellation has taken effect.
+                        // For cancelMove, the response's slot field is 1 if a move was cancelled. Otherwise the field
+                        // is 0.
                         return new Operated(
                                 id, Status.OK, result instanceof Boolean done && done ? 1 : 0, 0, 0, Bytes.EMPTY);
                     }

@@ -40,7 +40,7 @@ final class Peers {
      */
     private static final int GROWTH_MAX = 8;
 
-    /** A timeout that has grown shrinks by one tick each time this many ticks have passed. */
+    /** After the timeout has grown, it shrinks again by one tick whenever this many ticks have passed. */
     private static final int REMEMBERED = 32;
 
     private static final int BEATS_AT_ONCE_MAX = 32;
@@ -52,7 +52,8 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int timeoutGrowth; // Rises whenever a host that has timed out proves to have been merely slow.
+    // Extends the timeout. It rises whenever a peer that has timed out turns out to have been merely slow.
+    private int timeoutGrowth;
     private boolean wasAble = true;
 
     Peers(Parts host) {

@@ -27,9 +27,9 @@ final class ProposalWindow {
     private static final int PLACES = 32;
 
     /**
-     * The commit latency for which the initial window is sized. If even the fastest slot takes N times as long while
-     * the loop is mostly idle, the cause is the network or the disk, and not the CPU. The window may then grow to N
-     * times its initial size, so that it does not limit the rate of slots.
+     * The commit latency for which the initial window is sized. Suppose that even the fastest slot takes N times as
+     * long, although the loop is mostly idle. The cause is then the network or the disk, and not the CPU. In that case
+     * the window may grow to N times its initial size, so that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 3_000_000;
 
@@ -63,7 +63,9 @@ final class ProposalWindow {
 
     ProposalWindow(Runnable wakeLoop, Timing timing, long nowNanos) {
         this.wakeLoop = wakeLoop;
-        this.announceNanos = timing.heartbeat().minus(timing.tick()).toNanos(); // The loop may notice it one tick late.
+        // An announcement may be delayed for one heartbeat interval. Subtract a tick, because the loop may notice one
+        // tick late that the announcement is due.
+        this.announceNanos = timing.heartbeat().minus(timing.tick()).toNanos();
         this.periodNanos = timing.electionTimeout().toNanos() / 2;
         this.periodStartNanos = nowNanos;
     }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a group's replica needs timer ticks, and when it may be quiescent (get no ticks and send no messages).
  * The replica receives ticks only while work is pending or data is missing. While a group is quiescent, its leader
- * sends no heartbeats. Instead, the heartbeats between the hosts show that the leader is alive. They carry a claim,
- * which announces that the host leads the group.
+ * sends no heartbeats. Instead, the heartbeats between the hosts show that the leader is alive. These host heartbeats
+ * carry a claim, which announces that the sending host leads the group.
  *
  * <p>This class affects only liveness, for two reasons. First, a claim reaches the replica as an ordinary heartbeat
  * that the leader could have sent itself. Second, safety never depends on ticks. Owned by the loop.
@@ -47,8 +47,8 @@ final class Quiescence {
         this.node = node;
         this.replica = node.driver().replica();
         this.entry = entry;
-        // A group may be created while a member is offline. It therefore uses the feature levels that all hosts
-        // support, even if some of its members have not reported their own levels yet.
+        // A group may be created while a member is offline and cannot report the feature levels that it supports.
+        // Assume that such a member supports the levels on which all hosts have agreed in the catalog.
         ClusterFeatureLevels agreed = catalogNode.assembly().execution().levels();
         node.featureLevelUpgrade().trust(agreed);
     }
@@ -89,9 +89,9 @@ final class Quiescence {
 
     /**
      * Tells the node which members are witnesses, so that it neither transfers leadership to them nor awaits their
-     * digests. The role is passed in a {@link Contact}, and of two contacts for one member the node keeps the one with
-     * the higher boot count (number of starts). A witness can become a full host but not the reverse. A witness is
-     * therefore given boot count 1, and a full host boot count 2.
+     * digests. The role is passed in a {@link Contact}, which replaces an earlier contact only if it has a higher boot
+     * count (number of starts). A witness can become a full host (one that runs state machines), but not the reverse. A
+     * witness is therefore given boot count 1, and a full host boot count 2.
      */
     private void learnRole(Placement other) {
         boolean isWitness = catalog.isWitness(other.host());
@@ -152,8 +152,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} That is true only if ticks would have no effect until a
-     * message or a claim arrives, or a host's state changes.
+     * {@return whether the replica can go without ticks} It can if ticks would have no effect for now. They can matter
+     * again only after a message or a claim has arrived, or a host's state has changed.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);
@@ -230,8 +230,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the reachable members form a quorum} A member is not counted if it can reach the host whose id
-     * is passed as {@code without}.
+     * {@return whether the reachable members form a quorum} {@code without} is the host of a possible leader, or 0.
+     * Other members that can reach that host are not counted.
      */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a group's membership to match the catalog, which lists the group's placements (its replicas on the hosts).
- * The group's current leader makes the change, and keeps no state for it. The catalog gives its requests increasing
- * numbers, and each membership change uses the number of its request as its id. A leader with an outdated catalog
- * therefore cannot undo a later change.
+ * The group's current leader makes the change, and keeps no state for it. The catalog numbers the changes that it
+ * requests, in increasing order, and the group's log records that number with each membership change. A leader with an
+ * outdated catalog therefore sees that the log already has a later change, and does not undo it.
  */
 final class ReplicaMover {
 

@@ -29,7 +29,8 @@ final class RunningGroup {
 
     /**
      * A group that only replicates commands under a stable leader is steady, and uses a fast path ({@link SlotPath}).
-     * Such a group may exceed its share of the memory for executed slots by this many bytes.
+     * Each group has a share of the memory in which executed slots are kept. A steady group may exceed its share by
+     * this many bytes.
      */
     private static final int STEADY_BYTES = 64 << 10;
 
@@ -252,7 +253,8 @@ final class RunningGroup {
     private void afterTurn(boolean isCalm) {
         apply.wakeLoop(!isCalm);
         if (!isCalm && apply.executedUpTo() >= replica.slotOut()) {
-            owner.requestTurn(); // The apply thread may have finished before the wake-up was requested.
+            // The apply thread may have finished before it was told to wake the loop, so request the turn here.
+            owner.requestTurn();
         }
         quiescence.claim(false);
         work.afterTurn(loop.nowNanos());

@@ -17,14 +17,14 @@ import dev.multipaxos.wire.peer.Envelope;
 /**
  * The fast path for replicating the slots of one group on a busy host. It exists while the group is <i>steady</i>: the
  * group has a stable leader and no membership change in progress, and its only work is to replicate commands. Proposals
- * and votes then go straight to the {@link Driver}, without a turn (a full iteration) of the group's event loop. A
- * leader runs one turn for each slot, when the {@link ProposalWindow}, which limits how many groups propose at once,
- * admits the group. A follower runs one turn every few slots, and executes those slots together. Anything else causes
+ * and votes then go straight to the {@link Driver}, without a turn (a full iteration) of the group's event loop. The
+ * {@link ProposalWindow} limits how many groups propose at once. A leader runs one turn for each slot, when that window
+ * admits its group. A follower runs one turn every few slots, and executes those slots together. Anything else causes
  * an ordinary turn, after which the group may leave this path. Owned by the loop.
  */
 final class SlotPath implements ProposalWindow.Group {
 
-    /** A follower runs a turn when this many slots, or {@link #BYTES_PER_TURN}, have arrived. */
+    /** A follower runs a turn when this many slots have arrived, or {@link #BYTES_PER_TURN} bytes if that is sooner. */
     private static final int SLOTS_PER_TURN = 8;
 
     private static final int BYTES_PER_TURN = 16 << 10;
@@ -56,7 +56,8 @@ final class SlotPath implements ProposalWindow.Group {
     private boolean isClosed;
     private boolean isPaused; // A frame waits in the group's mailbox, and later frames must not overtake it.
     private long evictedAt;
-    private long checkedAt; // The chosen prefix at the last call of isProgressing.
+    // The last chosen slot when isProgressing was last called.
+    private long checkedAt;
 
     // The following fields are used by a follower.
     private int slots; // The proposals since the last turn.
@@ -186,7 +187,8 @@ final class SlotPath implements ProposalWindow.Group {
             place = host.window().occupy();
             proposedNanos = host.nowNanos();
             hasRemoteVote = false;
-            announcedUpTo = replica.chosenUpTo(); // The proposal has announced the chosen prefix.
+            // The proposal has also told the followers up to which slot the log is chosen.
+            announcedUpTo = replica.chosenUpTo();
         } else {
             hasRemoteVote = true; // The turn may have handled another member's vote.
             announceSoon();
@@ -279,8 +281,8 @@ final class SlotPath implements ProposalWindow.Group {
     }
 
     /**
-     * Sends the messages that have waited for the disk. A leader with a slot in flight first waits for another member's
-     * vote, and only then sends the messages and counts its own vote. A leader that is the only member does not wait.
+     * Sends the messages that have waited for the disk. The leader's own vote is such a message. A leader with a slot
+     * in flight postpones this step until another member has voted, unless the leader is the only member.
      */
     void onWritten() {
         if (leads() && replica.slotsInFlight() > 0 && !hasRemoteVote && members.length > 1) {

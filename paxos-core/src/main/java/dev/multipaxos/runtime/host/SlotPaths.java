@@ -31,8 +31,8 @@ final class SlotPaths implements PeerFrames {
     }
 
     /**
-     * Enables or disables all paths. They may be enabled only while the host can accept values without asking each
-     * group's admission control.
+     * Enables or disables all paths. The fast path skips a group's admission control (its checks of backlog and disk
+     * space), so the paths may be enabled only while the host can accept values without those checks.
      */
     void enable(boolean now) {
         isEnabled = now;

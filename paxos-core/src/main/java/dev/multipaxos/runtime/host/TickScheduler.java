@@ -44,8 +44,8 @@ final class TickScheduler {
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
     /**
-     * The maximum number of consecutive visits that are skipped for a group that is not calm. Visits are skipped while
-     * a group keeps choosing values.
+     * Visits are skipped while a group keeps choosing values. This is the maximum number of consecutive skipped visits,
+     * unless the group is calm (has only a few slots left to execute).
      */
     private static final int BUSY_VISITS = 8;
 

@@ -69,7 +69,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
      */
     private static final long POLL_MILLIS = 50;
 
-    /** The number of idle intervals between the storage's checks for free space. */
+    /** While the journal is idle, the storage checks the free space once per this many polls. */
     private static final int POLLS_PER_SPACE_CHECK = 20;
 
     /**

@@ -17,17 +17,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
- * deleted. This state consists of the promise, the recorded end of the chosen prefix (the slot up to which all slots
- * are chosen), the slot of the last installed snapshot, the recorded storage ids of the peers, the other initial
- * members' confirmation of this node's storage id, and the maximum duration of granted leases. Owned by the thread that
- * reads or writes the journal.
+ * deleted. The protocol's part of this state is the promise, the end of the chosen prefix (the slot up to which all
+ * slots are chosen), and the slot of the last installed snapshot. The rest is held in runtime records: the storage ids
+ * and addresses of the peers, whether the other initial members have confirmed this node's storage id, and the maximum
+ * duration of granted leases. Owned by the thread that reads or writes the journal.
  */
 public final class JournalMetadata {
 
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private long installed;
-    // The recorded storage ids of the peers, for every cluster that was bootstrapped with this data directory.
+    // The recorded storage ids of the peers. They are kept by cluster, because correcting the bootstrap configuration
+    // bootstraps this data directory again, with another cluster id.
     private final Map<Peer, PeerStorageRecord> pinned = new TreeMap<>();
     private @Nullable BootstrapConfirmedRecord bootstrapConfirmedRecord;
     private long leaseNanosMax;

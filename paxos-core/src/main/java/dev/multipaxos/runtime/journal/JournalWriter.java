@@ -183,9 +183,9 @@ public final class JournalWriter {
 
     /**
      * Appends a new copy of the state that belongs to no slot, because the truncation may delete the earlier records of
-     * that state. The journal is truncated after the next sync has made the copy durable. The truncation drops records
-     * without a slot only below {@code restatedFrom}, the durable end of the journal before the copy is appended. It
-     * therefore keeps both the new copy and any records that are not durable yet.
+     * that state. The journal is truncated after the next sync has made the copy durable. {@code restatedFrom} is the
+     * durable end of the journal before the copy is appended. From that position on, the truncation keeps all records
+     * that belong to no slot. That includes the new copy, and any such records that were not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {

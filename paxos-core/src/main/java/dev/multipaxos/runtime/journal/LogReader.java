@@ -109,7 +109,7 @@ public final class LogReader implements Job {
      * Creates a reader.
      *
      * @param lost the slots with lost records; the surviving records of these slots may have been superseded
-     * @param silentUpTo see {@link #installed}
+     * @param silentUpTo the last slot of an installed snapshot; slots up to it are not served (see {@link #installed})
      */
     public LogReader(
             DurableStorage storage,

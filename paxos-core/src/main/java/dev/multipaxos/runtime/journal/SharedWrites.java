@@ -22,8 +22,9 @@ public final class SharedWrites {
     /** One group's queue. */
     public final class Queue extends JournalQueue {
         private final Runnable written;
-        // The batch number and the index of this group's latest Part. These are stored as numbers, because storing a
-        // reference to the Part would cost a garbage collector write barrier.
+        // The next two fields locate the Part that holds this group's latest operations: the number of its batch, and
+        // its index there. A reference to the Part is not stored, because each store would cost a garbage collector
+        // write barrier.
         private long inBatch = -1;
         private int index;
         private long backlog;

@@ -109,10 +109,10 @@ public final class AdmissionControl {
 
     /**
      * Checks the disk and decides whether this node may lead. A witness never leads. A node with a nearly full disk
-     * leads only if no other node can. A node with a nearly full disk also rejects the commands that it has not sent
-     * yet. If it sent them, other nodes could execute them, but this node would learn the results only after disk space
-     * is freed. A leader with a hung disk transfers leadership if another member can take over. If all disks are slow,
-     * the leader stays for as long as it can accept values.
+     * leads only if no other node can. Such a node also rejects its application's commands that it has not sent to a
+     * leader yet. Other nodes could execute those commands, but this node could not store their slots, and so would
+     * learn the results only after disk space is freed. A leader with a hung disk transfers leadership if another
+     * member can take over. If all disks are slow, the leader stays for as long as it can accept values.
      */
     public void notice() {
         boolean hasChanged = room.hasChanged();

@@ -30,8 +30,8 @@ public final class MetadataProposer {
     private long lastToken;
 
     /**
-     * Creates the proposer. Each update carries a random token, by which this node recognizes the update in the log.
-     * The seed of these tokens must therefore differ between all runs of all members.
+     * Creates the proposer. Each update carries a random token, by which this node recognizes the update in the log. To
+     * keep the tokens unique, each member must use a different random seed in each of its runs.
      */
     public MetadataProposer(
             GroupMetadata metadata,

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 
 /**
  * Tracks the nodes that report a full disk. A membership change does not count these nodes as available. Otherwise a
- * node that has stored nothing could replace a healthy member. Messages may be lost, so a report is repeated
- * periodically and expires when the repetitions stop. Owned by the event loop.
+ * new node whose disk is too full to store the log could replace a healthy member. Messages may be lost, so a report is
+ * repeated periodically and expires when the repetitions stop. Owned by the event loop.
  */
 public final class PeerDiskStatus {
 

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchQueue<T> {
 
-    // A list exists only while it has items. With thousands of queues, a new list is cheaper than a reused one, which
-    // is not in the CPU cache and makes the garbage collector track every store.
+    // A list exists only while it has items. With thousands of queues, allocating a new list is cheaper than reusing
+    // one: an old list is no longer in the CPU cache, and the garbage collector must track every reference that is
+    // stored in it.
     private @Nullable List<T> unpublished; // owned by the loop
     private boolean isUrgent; // owned by the loop
     private @Nullable List<T> queue; // guarded by this

@@ -80,8 +80,9 @@ public final class Driver {
     public record Parked(long ticket, int to, Message message) {}
 
     /**
-     * The driver's state between two turns, as a value. Records are counted from the last durable record. A driver with
-     * nothing pending therefore has the same state as a new driver, regardless of its history.
+     * An immutable copy of the driver's state between two turns. Its counts and tickets are relative to the last
+     * durable record. A driver with nothing pending therefore has the same state as a new driver, regardless of its
+     * history.
      *
      * @param appended the number of records that are not durable yet
      * @param syncing the number of those records for which a sync was requested
@@ -105,7 +106,7 @@ public final class Driver {
     private final Application application;
     private final Effects effects = new Gate();
 
-    // A queue exists only while it has messages; BatchQueue gives the reason.
+    // Null while empty: with thousands of groups, a new queue is cheaper than a reused one (see BatchQueue).
     private @Nullable ArrayDeque<Parked> parked; // ascending tickets
     private @Nullable ArrayDeque<Message> toSelf;
     private long appended; // records appended so far

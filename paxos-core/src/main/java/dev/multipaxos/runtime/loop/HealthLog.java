@@ -32,8 +32,8 @@ public final class HealthLog {
     public static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
 
     /**
-     * These problems also cause unreachable hosts and leaderless groups. While a host has one of them, those warnings
-     * are not logged separately.
+     * While a host has one of these problems, its warnings about unreachable hosts and leaderless groups are only
+     * symptoms, and are not logged separately.
      */
     private static final Set<NodeHealth.Reason> EXPLAIN_ALL_WARNINGS =
             Set.of(NodeHealth.Reason.AWAITS_FOUNDERS, NodeHealth.Reason.NO_LEADER, NodeHealth.Reason.GROUPS_OPENING);

@@ -28,7 +28,8 @@ public final class LeaseClock {
         this.time = time;
         this.startNanos = time.nanoTime();
         this.grantNanos = grantNanos;
-        // also use the current duration, because the journal's record may have been lost to corruption
+        // Wait for at least the currently configured duration, because the journal's record of the earlier duration may
+        // have been lost to corruption.
         this.awaited = Math.max(grantNanos, recordedNanos);
     }
 

@@ -27,22 +27,23 @@ public final class LogClock {
      */
     static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
     /**
-     * How far log time may advance in one step, counted from the time at which the sessions were listed for renewal.
-     * After the step, each renewed session still has at least this much time left before it expires.
+     * How far log time may advance in one catch-up step. The step starts from the log time at which the list of
+     * sessions to renew was requested. After the step, each renewed session still has at least this much time left
+     * before it expires.
      */
     private static final long REACH_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2 - NEAR_MILLIS;
     /** The start of 2020, which predates this library. A clock that shows an earlier time has not been set. */
     private static final long UNSET_MILLIS = 1_577_836_800_000L;
 
     /**
-     * The minimum interval between the starts of two renewals. At this pace, catching up an hour takes less than a
-     * minute.
+     * The minimum interval between two catch-up steps, each of which begins by renewing all sessions. At this pace, log
+     * time gains an hour in less than a minute.
      */
     private static final long PACE_MILLIS = 200;
 
     /**
-     * The interval between corrections of this clock. A correction moves the clock forward by at most 1% of the
-     * interval, or back by at most 10%.
+     * The interval between the small corrections that move this clock toward the wall clock. A correction moves the
+     * clock forward by at most 1% of the interval, or back by at most 10%.
      */
     private static final long CORRECT_MILLIS = 100;
 
@@ -82,7 +83,8 @@ public final class LogClock {
     private long renewed = NEVER; // the monotonic time at which the last renewal began
     private ClockSkew skew = ClockSkew.NEAR;
     private boolean hasWarned; // whether the current skew was logged as a warning
-    private @Nullable LongSupplier uncappedMillis; // null unless the clock is read rarely
+    // A monotonic clock that includes pauses of the process; null unless readRarely was called.
+    private @Nullable LongSupplier uncappedMillis;
     private long uncappedAt; // the monotonic time of the last reading, including pauses
     private long pausedMillis; // how much of log time's lag behind the wall clock comes from pauses of this process
     // At the time horizonMillis, this member knew of no slot after horizonSlot. The timestamps of later slots therefore
@@ -121,9 +123,9 @@ public final class LogClock {
     }
 
     /**
-     * Allows hours to pass between two readings, as they do in an idle group. This clock can then no longer interpret a
-     * long gap as a pause of the process. The monotonic clock that was passed to the constructor must therefore exclude
-     * the periods in which the process was paused.
+     * Allows hours to pass between two calls of {@link #readClocks}, as they do in an idle group. Normally a long gap
+     * between two calls is taken to be a pause of the process, but that is then no longer possible. The monotonic clock
+     * that was passed to the constructor must therefore exclude the periods in which the process was paused.
      *
      * @param withPauses a monotonic clock, in milliseconds, that includes those periods
      */
@@ -158,8 +160,8 @@ public final class LogClock {
     }
 
     /**
-     * Reads the clocks. Call it frequently in every role, and then call {@link #lead} or {@link #follow} to evaluate
-     * the reading.
+     * Reads the clocks. Call this method frequently, whether or not this node leads, and then call {@link #lead} or
+     * {@link #follow} to evaluate the reading.
      */
     public void readClocks() {
         long now = monotonicMillis.getAsLong();
@@ -192,8 +194,8 @@ public final class LogClock {
      * is set back to the leader's time.
      *
      * <p>A timestamp also looks old if this member executes its slot late, or reads the clocks long after executing it.
-     * A timestamp is therefore compared with the last time at which this member did not yet know of the slot, not with
-     * the current time.
+     * A timestamp is therefore not compared with the current time. It is compared with the last moment at which this
+     * member did not yet know of the slot, because a correct timestamp cannot be much older than that.
      *
      * @param knownUpTo the last slot that this member knows to exist
      * @param executedUpTo the last slot that it has executed
@@ -284,9 +286,10 @@ public final class LogClock {
     }
 
     /**
-     * {@return the timestamp for a batch that renews all sessions} If the wall clock was wrong at startup and has now
-     * been set, this timestamp jumps to the wall-clock time, however far ahead that is. The timestamps of later batches
-     * jump only after the renewing batch has been executed, because the renewing batch may never be chosen.
+     * {@return the timestamp for a batch that renews all sessions} No session can expire in such a batch. So if the
+     * wall clock was wrong at startup and has now been set, this timestamp jumps to the wall-clock time, however far
+     * ahead that is. The timestamps of later batches jump only after the renewing batch has been executed, because the
+     * renewing batch may never be chosen.
      */
     public long stampOfAll() {
         return unset ? Math.max(time, wall) : stamp();

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.loop;
 
 /**
  * An event that another thread sends to the event loop.
- * @param <L> the loop interface that handles the events of this event's package
+ * @param <L> the interface that declares the loop's handler for this event; each package has such an interface
  */
 public interface LoopEvent<L> {
 

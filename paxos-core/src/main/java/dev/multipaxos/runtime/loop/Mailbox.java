@@ -79,7 +79,7 @@ public final class Mailbox<L> {
     private final long bytesMax;
     private final @Nullable Share[] shares = new Share[PARTS.length]; // created lazily
     private boolean hasCountedBytes; // whether any share is in use
-    // A list exists only while it has events; BatchQueue gives the reason.
+    // Null while empty: with thousands of groups, a new list is cheaper than a reused one (see BatchQueue).
     private @Nullable List<LoopEvent<? super L>> filling;
     private @Nullable List<LoopEvent<? super L>> draining;
     private boolean hasProposal; // whether a proposal was added since the last drain
@@ -200,7 +200,8 @@ public final class Mailbox<L> {
                     return;
                 }
             }
-            // if the limit was reached, this adds at most as many bytes as were just freed
+            // If the limit was reached, another client's responses were just discarded. They were at least as large as
+            // this response, so the total does not grow.
             share.filling += reply.bytes();
             filling().add(reply);
         }

@@ -4,10 +4,10 @@ import dev.multipaxos.core.Replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects outages. An outage is a period in which a client's keep-alive could not have been chosen through this leader.
- * The time before the leader was elected counts as an outage, and so does a pause of its process. It also counts as an
- * outage if, for longer than {@link LogClock#NEAR_MILLIS}, the leader refused proposals or none of its proposals was
- * chosen. Owned by the event loop.
+ * Detects outages. An outage is a period in which clients could not renew their sessions, because this leader could not
+ * have got their keep-alives chosen. The time before the leader was elected counts as an outage, and so does a pause of
+ * its process. The same applies to a period longer than {@link LogClock#NEAR_MILLIS} in which the leader refused
+ * proposals, or in which none of its proposals was chosen. Owned by the event loop.
  */
 final class OutageDetector {
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(LogClock.NEAR_MILLIS);

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 /** Limits the number and total size of the pending requests at a node. Thread-safe. */
 public sealed class RequestBudget permits GroupBudget {
 
-    // With field updaters, a budget is one object. A host has a budget for each group, and most are not in the CPU
-    // cache.
+    // Field updaters avoid separate atomic objects. That saves cache misses on a host, which has a budget for each of
+    // its many groups.
     private static final AtomicIntegerFieldUpdater<RequestBudget> COUNT =
             AtomicIntegerFieldUpdater.newUpdater(RequestBudget.class, "count");
     private static final AtomicLongFieldUpdater<RequestBudget> BYTES =

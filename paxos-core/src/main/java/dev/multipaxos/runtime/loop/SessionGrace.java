@@ -31,7 +31,10 @@ import org.slf4j.Logger;
 public final class SessionGrace {
     private static final Logger LOG = NodeLog.of(SessionGrace.class);
 
-    /** Clients renew at least every 25 s, so a session that has this much time left needs no renewal by the leader. */
+    /**
+     * If a session has this much time left, the leader need not renew it: a running client renews its session at least
+     * every 25 s, and so will do that in time.
+     */
     private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
 
     /**
@@ -213,8 +216,9 @@ public final class SessionGrace {
     }
 
     /**
-     * No renewal is needed if a full session timeout has passed since the outage, or if the outage was only an ordinary
-     * failover. If the session table lags behind the log, the only effect is that the outage looks longer.
+     * Returns whether the outage needs no renewal. That is the case if clients have had a full session timeout since
+     * the outage to renew their sessions themselves, or if the outage was as short as an ordinary failover. If the
+     * session table lags behind the log, the only effect is that the outage looks longer.
      */
     private boolean isHarmless(long nowNanos) {
         long endMillis = outageEndMillis(nowNanos);
@@ -287,9 +291,9 @@ public final class SessionGrace {
     }
 
     /**
-     * Ends a renewal. If the renewal itself was delayed by more than a tolerance, it is repeated. The tolerance grows
-     * with each repetition. Otherwise, if every slot took more than five seconds, the leader would keep repeating the
-     * renewal and never propose commands.
+     * Ends a renewal. If the renewal itself was delayed by more than {@code toleranceMillis}, that delay is another
+     * outage, and the renewal is repeated. The tolerance grows with each repetition. With a fixed tolerance, a leader
+     * whose slots all take more than five seconds would keep repeating the renewal and never propose commands.
      */
     private void finish(Rounds done) {
         if (renewedMillis != NONE) {

@@ -18,8 +18,8 @@ public final class SessionRefresh {
     static final long NONE = Long.MIN_VALUE;
 
     /**
-     * A batch that only advances the time still needs a command. That command uses this id, which matches no session,
-     * because the high bits of a session id hold the number of a slot, which is never 0.
+     * A batch that only advances the time still needs a command. That command is a keep-alive for the session id 1,
+     * which matches no session: the high bits of a real id hold a slot number, and so are never 0.
      */
     private static final List<Long> NO_SESSION = List.of(1L);
 
@@ -38,9 +38,9 @@ public final class SessionRefresh {
     }
 
     /**
-     * Requests the list of sessions, unless a renewal is in progress. A renewal lets log time advance by a limited
-     * amount, counted from the log time of this request. A stale log time would waste that amount, so in that case this
-     * method first requests a batch that updates the log time.
+     * Begins a renewal by requesting the list of sessions, unless a renewal is in progress. A renewal lets log time
+     * advance only a limited distance beyond its value at this request. If that value is stale, the renewal would gain
+     * little. In that case this method instead requests a batch that brings log time up to date.
      *
      * @param sinceMillis the earliest log time that is not stale
      */

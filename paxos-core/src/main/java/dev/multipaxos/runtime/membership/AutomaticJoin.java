@@ -85,7 +85,9 @@ public final class AutomaticJoin {
                                     + ", which had this address, are getting new replicas");
         } else if (!leader.problem().isEmpty()) {
             if (call != null && replica.leader() != 0) {
-                call.cancel(); // An earlier version would add this node without removing its predecessor.
+                // The leader runs an earlier library version. It would add this node without removing the member whose
+                // address this node has taken over.
+                call.cancel();
             }
             progress = describe(leader.problem());
         } else {

@@ -24,8 +24,9 @@ record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connec
     private static final long LOST_STORAGE = -1;
 
     /**
-     * {@return the request, extended to remove the members whose address the new node has} A host is not removed here,
-     * because its groups must move first.
+     * {@return the request, extended so that it also removes the members that the new node replaces} The new node
+     * replaces any member whose address it has taken over. In a cluster of hosts, the replaced host is not removed
+     * here, because its groups must move first.
      */
     ChangeRequest resolve(ChangeRequest request, Register register) {
         Set<Integer> replaced = leader.group() == BootstrapConfig.CATALOG ? Set.of() : predecessors(request, register);
@@ -74,8 +75,9 @@ record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connec
 
     /**
      * {@return the storage id to record for a node; 0 if the change must wait for the node} A lost member gets
-     * {@link #LOST_STORAGE} if its id is unknown and a reachable node has taken over its address. Otherwise, if two
-     * initial members lost their directories, each replacement would wait for ever for the other lost member.
+     * {@link #LOST_STORAGE} if its id is unknown and a reachable node has taken over its address. A change needs the
+     * storage ids of all members that remain. Without the placeholder, two lost initial members could never be
+     * replaced, because replacing either one would need the id of the other.
      */
     long storage(int node) {
         long known = knownStorage.applyAsLong(node);

@@ -320,8 +320,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * Turns a request into a new configuration. For each voter, the configuration records the storage id that the voter
-     * uses in protocol messages.
+     * Turns a request into a new configuration. The configuration binds each voter to its data directory, by recording
+     * the storage id that the voter uses in protocol messages.
      */
     private ChangeStatus propose(Register register, ChangeRequest changeRequest) {
         TreeSet<Integer> nodes = new TreeSet<>(nodes(register, changeRequest).toList());
@@ -439,8 +439,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * A change takes effect α ({@code Limits.alpha}) slots after the slot in which it is chosen. A node that lags by
-     * fewer than α slots therefore knows the current members.
+     * Returns whether this node's list of members may be outdated. A change takes effect α ({@code Limits.alpha}) slots
+     * after the slot in which it is chosen. A node that lags by fewer than α slots therefore knows the current members.
      */
     private boolean isStale() {
         return leadership.leader() == 0

@@ -17,9 +17,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Looks for members that are unreachable. This class contacts the addresses in the node's configuration, and asks for
- * the members' current addresses. This is necessary because all members may have moved since this node last ran. After
- * a failed request, the next address is tried immediately. Owned by the event loop.
+ * Looks for members that are unreachable. This class contacts the addresses with which the node was configured (its
+ * seeds), and asks them for the members' current addresses. This is necessary because all members may have moved since
+ * this node last ran. After a failed request, the next address is tried immediately. Owned by the event loop.
  */
 public final class SeedSearch {
 

@@ -10,8 +10,8 @@ import java.util.List;
  */
 final class SkippedCommands {
     /**
-     * The number of ranges of skipped commands that are kept although no cursor (a consumer's position in the feed)
-     * needs them.
+     * Skipped commands are stored as ranges. This many ranges are kept even if no cursor (a consumer's position in the
+     * feed) needs them.
      */
     private static final int UNNEEDED_MAX = 64;
 

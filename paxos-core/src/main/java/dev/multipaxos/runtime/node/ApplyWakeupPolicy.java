@@ -27,8 +27,8 @@ final class ApplyWakeupPolicy {
             PendingProposals proposals) {}
 
     /**
-     * The number of executed slots that may go unreported to the protocol. The limit is lower if the ring (the buffer
-     * of slots in memory) is small.
+     * The number of slots that may be executed before the loop must be woken to tell the protocol about them. The limit
+     * is lower if the ring (the buffer of slots in memory) is small.
      */
     private static final int FEW_SLOTS = 8;
 

@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * A member with its own port, threads and shutdown. Either a failure or {@link #close} causes the shutdown, which
  * happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all pending calls
  * and closes the transport. Then the journal and the state machine finish their current work. Finally, {@link #close}
- * closes the storage. Until {@link #run} is called, the owner runs the loop and the jobs: a simulation does so, and a
- * host does so for its catalog. Thread-safe.
+ * closes the storage. The node has no threads until {@link #run} is called. A simulation never calls it, and neither
+ * does a host for the node of its catalog. They run the loop and the jobs themselves. Thread-safe.
  *
  * @param <C> the command type
  * @param <R> the result type
@@ -214,7 +214,9 @@ public final class NodeRuntime<C, R> {
                 LOG.error("node {} stops: {}", settings.node(), ReplacedJar.reason(cause), cause);
             }
         }
-        loop.finish(); // An earlier call may have run out of memory while logging.
+        // Stop the loop even if this is not the first failure. An earlier call may have run out of memory while
+        // logging, before it reached this line.
+        loop.finish();
     }
 
     /**

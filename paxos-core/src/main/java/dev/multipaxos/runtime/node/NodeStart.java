@@ -81,7 +81,8 @@ public final class NodeStart {
         caller.setContextClassLoader(settings.stateMachine().getClass().getClassLoader());
         boolean interrupted = Thread.interrupted(); // an interrupt would close the file channels
         boolean runs = false;
-        boolean hasRuntime = false; // The runtime closes a managed state machine, even if its constructor fails.
+        // Whether closing the state machine is left to NodeRuntime, which does that even if its constructor fails.
+        boolean hasRuntime = false;
         try {
             checkLibraries(settings);
             JoinConfig joinConfig = settings.joinConfig();

@@ -53,8 +53,9 @@ public record BootstrapCheck(
         BootstrapConfig asWritten = configured(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            // This storage implementation does not return its founding record, and compares the records itself. Earlier
-            // versions stored addresses as given.
+            // This storage implementation does not return its founding record, and compares the records itself. Do not
+            // normalize the addresses, because the stored record may come from an earlier version, which stored them as
+            // given.
             return of(asWritten);
         }
         BootstrapConfig configured = withAddresses(asWritten, Address::plain);
@@ -199,9 +200,9 @@ public record BootstrapCheck(
 
     /**
      * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
-     * were given, without normalizing them. This node keeps that unnormalized spelling if it has connected to peers
-     * that use the spelling in their founding record. Those peers may have voted, in which case they cannot change
-     * their founding record.
+     * were given, without normalizing them. If this node has connected to peers whose founding record has such
+     * addresses, it keeps the same spelling, so that the records match. Those peers may have voted, in which case they
+     * cannot change their founding record.
      *
      * @param met the peers that are recorded in this node's journal, each with its cluster id
      * @return the configuration of this start; this object if no correction is needed

@@ -83,7 +83,9 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * Declares that the members run on hosts, which all support the catalog's levels and {@link FeatureLevels#EVENTS}.
+     * Declares that the members run on hosts. Even an offline member is then known to support
+     * {@link FeatureLevels#EVENTS}, and the levels that the hosts have agreed on in their catalog (the group of all
+     * hosts).
      */
     public void trust(ClusterFeatureLevels catalog) {
         ofHosts = catalog;
@@ -99,7 +101,7 @@ public final class FeatureLevelUpgrade {
         ordersCommands = true;
     }
 
-    /** Makes the leader of the hosts' catalog raise the level to the given one once all hosts support it. */
+    /** Requests a library level for the hosts' catalog. Its leader raises the level once all hosts support it. */
     public void wantOfHosts(int level) {
         levelOfTypes = Math.max(levelOfTypes, level);
     }
@@ -178,11 +180,11 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * The library level is raised only when a feature needs it. This node's state machine may use events (timers and
-     * the ends of sessions) while other members still run an older state machine that cannot handle them. Events are
-     * therefore enabled only after all members have reached this node's application version. The same applies to
-     * {@link FeatureLevels#SERVICES}, because that level also enables events. The hosts' catalog uses neither, so it
-     * does not wait for an application version.
+     * Returns the levels to propose, given the levels that all members support. The library level is raised only when a
+     * feature needs it. This node's state machine may use events (timers and the ends of sessions) while other members
+     * still run an older state machine that cannot handle them. Events are therefore enabled only after all members
+     * have reached this node's application version. The same applies to {@link FeatureLevels#SERVICES}, because that
+     * level also enables events. The hosts' catalog uses neither, so it does not wait for an application version.
      */
     private FeatureLevels wanted(FeatureLevels common) {
         if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {

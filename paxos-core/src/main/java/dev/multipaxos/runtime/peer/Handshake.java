@@ -91,7 +91,8 @@ public final class Handshake {
     /**
      * Returns the known state of a node's storage. An initial member is pinned to its first storage id until the log
      * records a storage id for that member. Any other node is not bound to its first storage id; only the log
-     * determines that id. This prevents a duplicate that connects first from locking out the legitimate node.
+     * determines that id. Otherwise a second process with the same node id could lock out the legitimate node by
+     * connecting first.
      */
     private KnownStorage known(int node, long storageId) {
         boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
@@ -293,8 +294,9 @@ public final class Handshake {
     }
 
     /**
-     * {@return whether a peer's state is known to come from this cluster's log} This requires a library version that
-     * rejects a store from another cluster. If this node has an instance id, the peer must have one too.
+     * {@return whether a peer's state is known to come from this cluster's log} For that, the peer must run a library
+     * version that refuses to start with a state machine's store from another cluster. Also, if this node knows the
+     * cluster's {@link InstanceId}, the peer must know one too.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);
@@ -329,7 +331,7 @@ public final class Handshake {
         return true;
     }
 
-    /** {@return a sentence that explains why a peer is lagging; empty if it is not} */
+    /** {@return a sentence that explains which required levels a peer lacks; empty if it lacks none} */
     public String lack(int node) {
         return isLagging(node) ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required) : "";
     }
@@ -450,7 +452,10 @@ public final class Handshake {
         return null;
     }
 
-    /** A node cannot tell a wrong address from a replacement that has not been proposed yet. */
+    /**
+     * The advice covers two causes, which this node cannot tell apart: the address may be wrong, or a new node may have
+     * taken it over to replace a member, before that change is proposed.
+     */
     private static String addressAdvice(int found, int intended) {
         return ". This is expected while node " + found + " replaces node " + intended
                 + " at the same address; otherwise check the members' addresses";

@@ -55,7 +55,7 @@ final class Session {
         noteGone(placesBelow(below), entries);
     }
 
-    /** {@return how many entries an acknowledgement frees; 0 if it is older than an earlier acknowledgement} */
+    /** {@return how many places in the array an acknowledgement frees; 0 if it does not raise the floor} */
     private int placesBelow(long acknowledged) {
         return (int)
                 // compared as long, because the acknowledged number may be far below the floor

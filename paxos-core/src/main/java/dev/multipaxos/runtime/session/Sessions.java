@@ -123,7 +123,10 @@ public final class Sessions {
         return acknowledgedBelow >= GRACE_BIT;
     }
 
-    /** Changes the replicated state exactly as {@link #touch} does, and records that the client is still silent. */
+    /**
+     * Handles a keep-alive that a leader has proposed on a client's behalf after an outage. The replicated state
+     * changes exactly as in {@link #touch}. In addition, this member notes that the client itself is still silent.
+     */
     public void touchAfterOutage(long session, long marker) {
         Session found = use(session);
         if (found != null) {

@@ -20,7 +20,7 @@ final class JournalHold {
      */
     private static final int SNAPSHOTS = 4;
 
-    // The number of Mark entries that are recorded while the journal grows by usualBytesMax (the first value).
+    // At most this many marks (see Mark) are recorded while the journal grows by usualBytesMax, the first value above.
     private static final int MARKS = 16;
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */
@@ -31,7 +31,10 @@ final class JournalHold {
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(); // In ascending order.
     private long lowest;
 
-    /** If snapshots are taken only on demand, the application controls the journal size and no limit applies. */
+    /**
+     * Creates the limit. If snapshots are taken only on demand, the application controls the journal size and no limit
+     * applies.
+     */
     JournalHold(Retention retention) {
         isBounded = retention.snapshotEveryBytes() > 0;
         usualBytesMax = TRIMS * (retention.snapshotEveryBytes() + retention.keepBytes());

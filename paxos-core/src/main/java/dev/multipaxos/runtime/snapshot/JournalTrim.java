@@ -32,7 +32,8 @@ public final class JournalTrim {
     private boolean due; // Whether the node's previous run ended before it had trimmed the journal.
     private long damagedEnd; // The journal below this position contains corruption; 0 if there is none.
     private boolean isSpaceLow; // Whether disk space is low.
-    private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
+    // Whether the journal has switched encryption keys, so that old segments must be deleted even if they hold no slot.
+    private boolean hasRolled;
     private long snapshotBytes; // The size of the last snapshot taken in this run.
     private long trimmedUpTo; // The highest slot up to which a trim was requested.
     private long discardedUpTo; // The snapshots up to this slot are deleted.
@@ -116,8 +117,9 @@ public final class JournalTrim {
      * after {@code position}.
      */
     void stored(long slot, long position) {
-        // A snapshot is useless once the log after it is gone. Delete it only at the following trim, because the
-        // storage retains the end of the trimmed log, and a member may be about to request the snapshot.
+        // A snapshot is useless once the log after it is gone. Delete only the snapshots that the previous trim has
+        // passed, and not those that this trim passes. The storage retains the end of the trimmed log for a while, and
+        // a member may be about to request such a snapshot.
         long obsolete = Math.min(slot, trimmedUpTo);
         if (obsolete > 0) {
             discardedUpTo = Math.max(discardedUpTo, obsolete - 1);

@@ -112,9 +112,10 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Delays each unverified snapshot until the journal has recorded that the snapshot's slots are chosen, which takes
-     * about one heartbeat. The delay is necessary because, after a restart, the node may try to restore the snapshot
-     * and then discard it. The node must then find those slots in the journal.
+     * Makes this job delay each unverified snapshot until the journal has recorded that the snapshot's slots are
+     * chosen. {@code journal} supplies the last slot recorded in that way. The delay is about one heartbeat. It is
+     * necessary because, after a restart, the node may try to restore the snapshot and then discard it. The node must
+     * then find those slots in the journal.
      */
     void follow(LongSupplier journal) {
         vouchedUpTo = journal;
@@ -148,8 +149,8 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Discards or promotes the unverified snapshot after the state machine has read only a part of it. Called before
-     * this job's thread starts.
+     * Discards or promotes the unverified snapshot if the state machine's {@code restore} has read only a part of it at
+     * startup. Called before this job's thread starts.
      *
      * @param isNeeded whether the log alone cannot reproduce the snapshot's state, in which case the snapshot is
      *     promoted

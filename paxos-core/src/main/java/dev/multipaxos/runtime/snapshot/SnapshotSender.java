@@ -152,7 +152,9 @@ final class SnapshotSender {
 
     private void offer(int to, SnapshotStore.Id id) {
         if (store instanceof CheckpointStore checkpoints) {
-            checkpoints.renewNewest(); // Otherwise the next catch-up request would cause another checkpoint.
+            // Postpone the checkpoint's deletion. Otherwise the member's next catch-up request would cause a new
+            // checkpoint.
+            checkpoints.renewNewest();
         }
         host.sendMessage(to, new ControlMessage.SnapshotOffer(TransferJob.named(id)));
     }

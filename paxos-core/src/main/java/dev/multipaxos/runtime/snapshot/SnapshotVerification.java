@@ -13,10 +13,10 @@ import org.slf4j.Logger;
  * and the log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
  * unverified snapshot.
  *
- * <p>If the node has restored a complete snapshot at startup, the application's code is probably correct. In that case,
- * the period lasts only as long as the log would have been retained anyway. Once the period ends, it does not resume
- * until the node restarts, because later snapshots are as reliable as the snapshot that was promoted. Owned by the
- * event loop.
+ * <p>If the node has restored a complete snapshot at startup, the application's code is probably correct. In that case
+ * the period is shorter: it ends once the log has grown beyond the size that is retained anyway. When the period ends,
+ * the newest snapshot is promoted without having been restored. Later snapshots are no less reliable than that one, so
+ * no new period begins until the node restarts. Owned by the event loop.
  */
 final class SnapshotVerification {
     private static final Logger LOG = NodeLog.of(SnapshotVerification.class);

@@ -198,7 +198,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     @Override
     public void onMissing(int to, long fromSlot) {
-        if (to != identity.node()) { // The request may come from this node, which checks its own disk first.
+        // A node that lacks slots also asks itself, in order to check its own disk first. It needs no offer from
+        // itself.
+        if (to != identity.node()) {
             offer(now -> sender.onMissing(to, fromSlot));
         }
     }

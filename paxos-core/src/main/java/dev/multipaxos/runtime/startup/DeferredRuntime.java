@@ -84,7 +84,10 @@ public final class DeferredRuntime<T> {
         whenStarted(action, stopped -> {});
     }
 
-    /** {@return a value of the runtime} If the runtime does not exist yet, the future completes on a new thread. */
+    /**
+     * {@return the result of applying the function to the runtime} If the runtime does not exist yet, the future
+     * completes on a new thread.
+     */
     public <V> CompletableFuture<V> await(Function<T, V> value) {
         T running = runtime;
         if (running != null) {

@@ -166,13 +166,16 @@ final class DiscoveryRules {
             }
         }
         for (Initialized node : initialized.values()) {
-            // If a member already votes, another initial member whose directory is empty may have lost that directory.
-            // The lost directory may have held the only record that this node's id was used.
+            // An empty directory normally belongs to an initial member that has not started yet. But once some member
+            // votes, it may instead replace a lost directory. That lost directory may have held the only evidence that
+            // this node's id was already used.
             if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
                 return 0;
             }
         }
-        return record.name().isEmpty() ? 0 : own; // The initial members of a restored cluster must have its data.
+        // A record without a name may belong to a restored cluster. The initial members of such a cluster must start
+        // from the restored data, so a node with an empty directory cannot be one of them.
+        return record.name().isEmpty() ? 0 : own;
     }
 
     private Decision join() {

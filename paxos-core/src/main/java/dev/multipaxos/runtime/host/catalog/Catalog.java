@@ -29,8 +29,9 @@ public final class Catalog {
     private final Map<Integer, HostEntry> hosts = new ConcurrentSkipListMap<>();
     private final Map<Integer, GroupEntry> groups = new ConcurrentSkipListMap<>();
     private final Map<String, GroupEntry> byName = new ConcurrentHashMap<>();
-    private final Map<Integer, Integer> staying = new HashMap<>(); // The number of placements, by host.
-    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // The number of placements, by host.
+    // For each host, the number of replicas that will stay on it, and the number that have yet to leave it.
+    private final Map<Integer, Integer> staying = new HashMap<>();
+    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>();
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
     private final AtomicInteger moves = new AtomicInteger();
     private final AtomicLong version = new AtomicLong();
@@ -49,7 +50,10 @@ public final class Catalog {
         return entry != null && entry.isWitness();
     }
 
-    /** {@return a local counter that grows whenever a host becomes a witness or a full host} */
+    /**
+     * {@return a local counter that grows whenever a host's role changes} A host is either a witness, which keeps only
+     * logs, or a full host, which also runs the state machines.
+     */
     public int roleChanges() {
         return roleChanges.get();
     }
@@ -60,7 +64,8 @@ public final class Catalog {
     }
 
     /**
-     * {@return the highest number that a group, a placement (a group's replica on one host) or a change has received}
+     * {@return the last number that the catalog has assigned} Groups, placements (a group's replica on one host) and
+     * changes of a group's hosts all get their numbers from one sequence.
      */
     public int lastNumber() {
         return lastNumber;
@@ -180,8 +185,9 @@ public final class Catalog {
 
     /**
      * Replaces the current state with a later state. The entries are replaced one at a time, so that a concurrent
-     * reader always finds a group that exists in both states. A reader sees a host's role before the host's groups, and
-     * a host's retirement only after the groups that have yet to leave the host.
+     * reader always finds a group that exists in both states. The order matters too. A host's role becomes visible
+     * before the host's groups. Its retirement becomes visible only after the entries of the groups that have yet to
+     * leave it.
      */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();

@@ -37,8 +37,9 @@ import java.util.function.Function;
  * run. The hosts read that state, make the changes that it requires, and report when they have finished
  * ({@code docs/internals/hosts.md}).
  *
- * <p>Until the command {@link Upgrade}, the catalog has format 1, and hosts of earlier versions may execute the same
- * log. Every command must then have the same effect and the same response, including its text, as in those versions.
+ * <p>The catalog has format 1 until it executes the command {@link Upgrade}. During that time, hosts that run earlier
+ * library versions may execute the same log. Every command must then have the same effect and the same response,
+ * including its text, as in those versions.
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
 
@@ -139,7 +140,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(0);
     }
 
-    /** {@return why a host that has full replicas cannot run as a witness} */
+    /** {@return why a host that has full replicas (replicas with a state machine) cannot run as a witness} */
     public static String notAWitness(int host) {
         return "host " + host + " has full replicas, and cannot become a witness: start it without witness(). To"
                 + " replace it, join a witness with a new id and an empty directory, and call retire(" + host + ")";
@@ -270,9 +271,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * Frees the name of a group that is being removed, but only once its remaining members can no longer form a quorum
-     * that chooses values. If the name were freed earlier, the remaining members could keep running alongside a new
-     * group of the same name.
+     * Handles a host's report that it has deleted its replica of a group that is being removed. The group's name is
+     * freed once the remaining members are too few to choose values. If the name were freed earlier, the remaining
+     * members could keep running alongside a new group of the same name.
      */
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
@@ -312,8 +313,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * A host that rebuilds its replica deletes its data immediately, so the other members must form a quorum without
-     * that host.
+     * Returns why a replica cannot be rebuilt on its own host, or an empty string. A host that rebuilds its replica
+     * deletes its data immediately, so the other members must form a quorum without that host.
      */
     private static String renewalProblem(GroupEntry group) {
         if (group.quorums().phase1() == group.hosts().size()) {

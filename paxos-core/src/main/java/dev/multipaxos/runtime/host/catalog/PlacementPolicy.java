@@ -11,10 +11,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses hosts for the groups that one catalog command creates or moves. The criteria are, in this order: the zone
- * with the fewest replicas of the group, a reachable host, a full host instead of a witness, a host that already has
- * the group's data, and the host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so
- * that every majority includes a full replica.
+ * Chooses hosts for the groups that one catalog command creates or moves. A host is either a witness, which keeps only
+ * logs, or a full host, which also runs the state machines. The criteria are, in this order: the zone with the fewest
+ * replicas of the group, a reachable host, a full host instead of a witness, the host of the group's preferred leader,
+ * a host that already has the group's data, and the host with the fewest groups. Fewer than half of a group's replicas
+ * are on witnesses, so that every majority includes a replica with a state machine.
  *
  * <p>Every host must make the same choice, because the choice is part of the catalog's state machine. Changing these
  * rules therefore needs a new format of the catalog. There are two formats so far, and only format 2 stores the hosts'
@@ -88,10 +89,11 @@ final class PlacementPolicy {
     }
 
     /**
-     * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} A host that
-     * was only about to become an additional replica needs no replacement. A group that was created with fewer than
-     * three replicas, and has since grown to that default, may also shrink back to its initial size. This lets a
-     * cluster of one or two hosts replace a host by adding the new host first.
+     * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} In two cases
+     * the group may shrink instead. First, the host may only have been about to receive an additional replica. Second,
+     * the group may have been created with fewer than the default of three replicas, and have grown since. It may then
+     * return to its initial size. The second case lets a cluster of one or two hosts replace a host by adding the new
+     * host first.
      */
     List<Integer> without(GroupEntry group, int host) {
         List<Integer> others = except(group.hosts(), host);

@@ -103,7 +103,9 @@ public final class GroupSnapshots implements HostedSnapshots {
         synchronized (this) {
             forgetSmall(slot - 1);
         }
-        if (fileBytes > 0 || !hasDiscarded) { // A group with its own store does not look for files when it starts.
+        // Check the disk at least once. A group with its own store does not look for snapshot files when it starts, so
+        // fileBytes may be 0 although files exist.
+        if (fileBytes > 0 || !hasDiscarded) {
             hasDiscarded = true;
             files().discardBefore(part.number(), slot);
         }
@@ -139,7 +141,8 @@ public final class GroupSnapshots implements HostedSnapshots {
         try {
             file = files().latest(part.number());
         } catch (StorageException e) {
-            fileBytes = Math.max(1, fileBytes); // Only another file can replace a corrupt file.
+            // Store the next snapshot as a file too, because only another file can replace a corrupt file.
+            fileBytes = Math.max(1, fileBytes);
             if (small == null) {
                 throw e;
             }

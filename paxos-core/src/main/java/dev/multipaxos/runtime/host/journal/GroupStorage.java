@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
  * the group's state, such as its promise, belongs to no slot. This class keeps all such state in memory, so that
  * journal compaction (a sweep) can append it again even while the group is quiescent or stopped.
- * <p>Replay delivers the votes and chosen values in order. Only then does it deliver the {@code ChosenUpTo} record,
- * which marks the slot up to which all slots are chosen. This holds wherever that record lies in the journal. The last
- * record of a slot can therefore be appended again at any time ({@link JournalCompaction}).
+ * <p>A {@code ChosenUpTo} record marks the slot up to which all slots are chosen. Replay delivers that record after all
+ * votes and chosen values, wherever it lies in the journal. {@link JournalCompaction} can therefore copy a slot's last
+ * record to the end of the journal at any time, even past the {@code ChosenUpTo} record that covers the slot.
  * <p>Thread-safe.
  */
 public final class GroupStorage implements DurableStorage {
@@ -148,8 +148,9 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * First reports that the storage id is confirmed, and then replays the records. The catalog has already verified
-     * the storage id, so the node need not wait for the other initial members to confirm that id.
+     * Replays the records. A new node normally waits until the other initial members have confirmed its storage id. On
+     * a host, the catalog has already verified that id, so replay begins with a record that reports the id as
+     * confirmed.
      */
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
@@ -219,8 +220,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * {@return whether a restored replica needs no upload} That is the case if its log is chosen up to the slot, or if
-     * a node has already used the storage.
+     * {@return whether a restored replica needs no upload} That is the case if its log is chosen up to {@code slot}, or
+     * if a node has already used the storage.
      */
     public synchronized boolean isSeeded(long slot) {
         return chosenUpTo >= slot || !promised.equals(Ballot.ZERO);
@@ -234,8 +235,8 @@ public final class GroupStorage implements DurableStorage {
     // ---- writes by the node
 
     /**
-     * Appends only protocol records. The runtime's own records are skipped, because the catalog already holds the
-     * identities and addresses of the other members.
+     * Appends only protocol records. Other records, such as the identities and addresses of the other members, are
+     * skipped because the catalog already holds that information.
      */
     @Override
     public synchronized void append(
@@ -250,9 +251,9 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // Write the Installed record again. It states that a snapshot has replaced the earlier slots, and so
-            // invalidates the votes in them. If corruption destroyed that record, a surviving ChosenUpTo record would
-            // make those votes look chosen.
+            // Repeat the Installed record, for redundancy. It states that a snapshot has replaced the earlier slots,
+            // and so invalidates the votes in them. If corruption destroyed its only copy, a surviving ChosenUpTo
+            // record would make those votes look chosen.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {

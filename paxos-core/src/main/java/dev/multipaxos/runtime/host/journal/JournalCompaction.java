@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class JournalCompaction {
 
     /**
-     * For each byte that the last sweep rewrote, the journal must grow by this many additional bytes before the next
-     * sweep begins. This limits the share of the writes that sweeps cause.
+     * The more a sweep has rewritten, the longer the next sweep waits: for each rewritten byte, the journal must grow
+     * by this many additional bytes. As a result, sweeps cause only a limited share of all writes.
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 

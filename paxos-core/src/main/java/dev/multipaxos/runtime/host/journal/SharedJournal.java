@@ -187,10 +187,7 @@ public final class SharedJournal {
         damagedUpTo.accumulateAndGet(upTo, Math::max);
     }
 
-    /**
-     * {@return a journal position that lies above all corruption found since the last call; 0 if no corruption was
-     * found}
-     */
+    /** {@return the position below which the journal is corrupt; 0 if no corruption was found since the last call} */
     long takeDamage() {
         return damagedUpTo.getAndSet(0);
     }

@@ -6,8 +6,8 @@ import dev.multipaxos.wire.catalog.GroupEntry;
 /**
  * What a host knows about one of its groups without waking the group.
  *
- * @param lagSeconds how far execution lags: the time that the replica takes to execute a slot after it has learned that
- *     the slot is chosen
+ * @param lagSeconds the delay, in seconds, from when the replica learns that a slot is chosen until it has executed
+ *     that slot
  * @param ageSeconds how long ago this host began to run the group
  * @param moveSeconds how long ago this host learned of the group's latest move
  * @param isRecovered whether the group was in the journal when the host started

@@ -36,7 +36,7 @@ public final class GroupSurvey {
     private static final long MOVE_SECONDS = 600;
     private static final long MOVE_TO_UNREACHABLE_SECONDS = 60;
 
-    /** A replica that lags this much is not relied on when another host is stopped. */
+    /** The check whether another host can be stopped safely does not count on a replica that lags this much. */
     private static final long CATCH_UP_SECONDS = 2;
 
     private static final long CATCH_UP_SLOTS = 1_000;
@@ -141,9 +141,9 @@ public final class GroupSurvey {
             flag(true, Reason.GROUPS_AWAITING_RESTORE, group.ageSeconds(), group);
             return;
         }
-        // A group that is overdue counts as hanging instead of opening, so that one group that never opens does not
-        // keep the host from becoming ready. No group is overdue while the initial hosts wait for each other: no group
-        // may open then, and the wait is reported as a separate problem.
+        // The host is not ready while groups are opening. A group that takes too long to open is therefore reported as
+        // hanging instead, so that it cannot keep the host from ever becoming ready. This does not apply while the
+        // initial hosts wait for each other: no group may open then, and the wait is reported as a separate problem.
         boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS
                 && catalog.membership().awaitedFounders().isEmpty();
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);

@@ -18,9 +18,10 @@ import org.slf4j.event.Level;
 
 /**
  * Keeps one problem from producing one log line per group. The first warning of a kind is logged immediately, so that a
- * crash cannot lose it. Its repetitions are counted, and are logged as one line with the number of groups and a few of
- * their names: first when the repetitions pause, and from then on at most once a minute. Two warnings are of the same
- * kind if the same statement logs them, and their exceptions have the same class and origin. Thread-safe.
+ * crash cannot lose it. Its repetitions are only counted, and are summarized in one line with the number of groups and
+ * a few of their names. The first summary is logged when the repetitions pause, and later summaries at most once a
+ * minute. Two warnings are of the same kind if the same statement logs them, and their exceptions have the same class
+ * and origin. Thread-safe.
  */
 public final class GroupWarnings {
 
