@@ -24,12 +24,17 @@ public interface RequestService<C, R> {
         /** Tells the caller to send the request to the leader. */
         void redirect();
 
-        /** {@return why the caller may not propose commands; null if it may} This asks the authorizer. */
+        /**
+         * {@return why the caller may not propose commands; null if it may} The node's {@code Authorizer} decides this.
+         */
         @Nullable
         String writeRefusal();
     }
 
-    /** Receives the link to the node. Called once, before the store is opened. The link works once the node runs. */
+    /**
+     * Receives the link to the node. Called once, before the state machine's database is opened. The link works once
+     * the node runs.
+     */
     void attach(ServiceLink<C, R> link);
 
     /**

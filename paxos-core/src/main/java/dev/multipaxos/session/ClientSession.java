@@ -8,10 +8,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists. It also
- * tracks the session's pending calls, which are numbered from 1. The pending sequence numbers must lie within a window
- * of fixed size, because members reject commands that are further ahead. After a session is lost, a new session may be
- * opened, and numbering restarts.
+ * The client side of a session ({@code docs/internals/protocol.md} §10). A session lets the members detect a client's
+ * duplicate commands. This class tracks whether a session exists, and the session's pending calls, which are numbered
+ * from 1. The pending sequence numbers must lie within a window of fixed size, because members reject commands that are
+ * further ahead. After a session is lost, a new session may be opened, and numbering restarts.
  *
  * <p>Members and remote clients both use this class, which contains only their shared logic. They differ in how they
  * learn what happened to a command. A member ({@code PendingProposals}) learns the outcome of a command from its own
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * and that connection notifies the client of each rejected frame.
  *
  * <p>An instance is owned by one thread, but other threads may call the methods whose documentation allows it. The
- * thread that removes a call must complete that call.
+ * thread that removes a call from the pending calls must complete that call.
  *
  * @param <C> the call type
  */
@@ -83,13 +83,16 @@ public final class ClientSession<C extends NumberedCall> {
         return id != 0;
     }
 
-    /** {@return the nonce of the pending {@code OPEN}, or 0 if there is none} Any thread may call this method. */
+    /**
+     * {@return the random number that identifies the pending request to open a session, or 0 if there is none} Any
+     * thread may call this method.
+     */
     public long nonce() {
         return nonce;
     }
 
     /**
-     * Creates the command that requests a session, or that retries the request.
+     * Creates the {@code OPEN} command, which requests a session. Call this method again to retry the request.
      *
      * @param nonces generates the random number that identifies the response. All attempts share one nonce, so that the
      *     response to any of them is accepted

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 public final class PendingChangeLeaders {
 
     /**
-     * A change that is not yet in the log is withdrawn this long before its deadline, so that its outcome is known by
-     * the deadline.
+     * A change that is not yet in the log is withdrawn this long before its deadline. This leaves the leaders time to
+     * confirm the withdrawal, so that the outcome is known by the deadline.
      */
     private static final long WITHDRAW_NANOS = 500_000_000;
 

@@ -19,7 +19,7 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
         /**
          * The disk is nearly full, and the remaining space is reserved for promises and snapshots. Until space is
          * freed, the node accepts no new values and does not lead. It still makes promises and responds to messages. It
-         * also repeats a vote that is already on its disk, because that needs no write.
+         * also resends a vote that is already on its disk, because that needs no write.
          */
         FULL
     }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> One thread first calls {@link #foundingRecord}, {@link #open}, {@link #replay} and possibly {@link
  * #foundAnew}, once each and in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
  * {@link #trim} never overlap. Each of these calls happens-before the next, and the calling thread is not interrupted.
- * Normally a single thread makes all these calls. Two threads may take turns if {@link #takesTwoThreads} returns true
- * or the node was built with {@code forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is
+ * Normally a single thread makes all these calls. Two threads may alternate if {@link #takesTwoThreads} returns true or
+ * the node was built with {@code forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is
  * called after all these threads have stopped.
  *
  * <p><b>Errors.</b> After an exception from {@link #append}, {@link #sync}, {@link #idle} or {@link #trim} the storage
@@ -59,7 +59,8 @@ public interface DurableStorage extends AutoCloseable {
          * @param group the group whose records may be lost
          * @param slotFrom the first slot that the lost records may have touched; 0 if they touched no slot
          * @param slotTo the last slot that the lost records may have touched; 0 if they touched no slot
-         * @param promisedRound the round of the ballot that the group had promised after the lost records
+         * @param promisedRound the round of the ballot that was the group's promise once the lost records had been
+         *     written
          * @param promisedNode the node of that ballot
          * @throws IOException if the visitor cannot continue without the records; the storage propagates the exception
          */
@@ -186,9 +187,9 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Returns whether the write methods are callable from two threads. If so, the thread that runs the protocol may
-     * also write when it has no other work, which lowers latency under light load. The default is false, so that one
-     * thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
+     * Returns whether two threads may call the methods that write. If so, the thread that runs the protocol may write
+     * the journal itself when it has no other work, which lowers latency under light load. The default is false, so
+     * that one thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
      *
      * @return whether two threads may call these methods, never concurrently
      */
@@ -272,8 +273,8 @@ public interface DurableStorage extends AutoCloseable {
      * @param group the group
      * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is
      *     lower than in an earlier call, the earlier value applies
-     * @param restatedFrom a durable journal position. After this position, the journal has a new copy of each of the
-     *     group's records that touch no slot
+     * @param restatedFrom a durable journal position. Some records, such as promises, touch no slot. After this
+     *     position, the journal has a new copy of each such record that the group still needs
      * @param keepBytes the minimum size of the journal that is kept for lagging members. With several groups, the
      *     storage remembers the latest value that each group has passed since {@link #open}, and the largest of these
      *     values applies
@@ -287,7 +288,7 @@ public interface DurableStorage extends AutoCloseable {
      * Specifies the obsolete records of one group, for {@link DurableStorage#trimGroups}.
      *
      * @param group the group, positive
-     * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left permanently
+     * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left this host permanently
      * @param restatedFrom as in {@link DurableStorage#trim}
      * @param copiedFrom a durable journal position; 0 if there is none. After this position, the journal has new copies
      *     of all records that the group needs, including the records of its slots. The storage need not remember the
@@ -296,8 +297,8 @@ public interface DurableStorage extends AutoCloseable {
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
 
         /**
-         * The value of {@code upTo} for a group that has left. {@link DurableStorage#trimmedUpTo} returns this value as
-         * long as any record of the group remains.
+         * The value of {@code upTo} for a group that has left this host. {@link DurableStorage#trimmedUpTo} returns
+         * this value as long as any record of the group remains.
          */
         public static final long GONE = Long.MAX_VALUE;
     }
@@ -348,8 +349,9 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * {@return whether {@link #replay} read the end of the journal with direct I/O, bypassing the page cache} Without
-     * direct I/O, replay may read data that is only in the page cache, because the write to the disk failed. The node
-     * therefore shows this value in its status. This method is cheap, and any thread may call it after {@link #replay}.
+     * direct I/O, replay may read data whose write to the disk has failed, and which exists only in the page cache. The
+     * node shows this value in its status, so that an operator can see that risk. This method is cheap, and any thread
+     * may call it after {@link #replay}.
      */
     default boolean readsPastCache() {
         return true;
@@ -377,7 +379,7 @@ public interface DurableStorage extends AutoCloseable {
      * Starts a new journal file if the current file holds data that is not encrypted with the current key, so that
      * {@link #trim} can delete that data. The method is called under the same rules as {@link #append}.
      *
-     * @return the durable position up to which the journal must be trimmed to delete all such data that can be deleted;
+     * @return the durable position up to which the journal must be trimmed to delete as much of that data as possible;
      *     0 (the default) if there is no such data
      * @throws StorageException if that failed; the storage has then failed permanently
      */

@@ -176,8 +176,8 @@ public interface SnapshotStore {
     Id latest(int group) throws StorageException;
 
     /**
-     * Tries again to read each snapshot that {@link #latest} skips for the sole reason that an earlier read failed. A
-     * failed read does not imply that the data on disk is corrupt. May block on disk I/O.
+     * Tries again to read each snapshot that {@link #latest} skips only because an earlier read failed. A failed read
+     * does not imply that the data on disk is corrupt. May block on disk I/O.
      *
      * @param group the group
      * @return the newest of these snapshots that can now be read; null if there is none to retry

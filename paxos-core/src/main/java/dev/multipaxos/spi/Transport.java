@@ -5,8 +5,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries frames between the nodes of a cluster, and between nodes and clients. A frame is delivered complete,
- * unchanged and at most once. Frames may be lost, but the frames on one connection keep their order.
+ * Carries frames (messages, as bytes) between the nodes of a cluster, and between nodes and clients. A frame is
+ * delivered complete, unchanged and at most once. Frames may be lost, but the frames on one connection keep their
+ * order.
  *
  * <p>Sending has two steps, like writing in {@link DurableStorage}: {@link #send} queues frames, and {@link #flush}
  * sends all queued frames.

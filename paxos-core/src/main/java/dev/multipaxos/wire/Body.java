@@ -5,8 +5,8 @@ import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
 
 /**
- * The bytes after the header of a frame or record. The parts of the body are taken in order, as slices that need no
- * copying. The header gives the length of each part.
+ * The bytes after the header of a network frame or a journal record. The parts of the body are taken in order, as
+ * slices that need no copying. The header gives the length of each part.
  */
 public final class Body {
     private final Bytes bytes;

@@ -82,8 +82,8 @@ public record BootstrapConfig(
      * @param cluster the source cluster
      * @param slot the last slot of the history
      * @param node the member whose replica was used
-     * @param rescued whether the source cluster lost its majority. In that case, the latest values that the member
-     *     {@code node} has accepted are treated as chosen
+     * @param rescued whether the source cluster lost its majority. In that case, no quorum can tell which values were
+     *     chosen last, so the latest values that the member {@code node} has accepted are treated as chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 

@@ -17,10 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes the founding record. Members compare the encoding byte by byte and derive the cluster id from it,
- * so equal records must have equal encodings in this and every later version. The application chooses the version of
- * Protocol Buffers, and the order in which generated classes write fields is not guaranteed. This class therefore
- * writes the fields explicitly, in ascending order. Stateless and thread-safe.
+ * Encodes and decodes the founding record, which is a cluster's bootstrap configuration. Members compare the encoding
+ * byte by byte and derive the cluster id from it, so equal records must have equal encodings in this and every later
+ * version. Generated classes do not guarantee the order in which they write fields, and that order could change with
+ * the application's version of Protocol Buffers. This class therefore writes the fields explicitly, in ascending order.
+ * Stateless and thread-safe.
  */
 public final class BootstrapConfigCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -167,7 +168,7 @@ public final class BootstrapConfigCodec {
         return id == 0 ? 1 : id;
     }
 
-    /** {@return the id of the cluster that this version of the library founds with a record} */
+    /** {@return the id of a cluster that this version of the library bootstraps with the given record} */
     public static long clusterId(BootstrapConfig record) {
         return clusterId(encode(record));
     }

@@ -7,7 +7,7 @@ import dev.multipaxos.bytes.Bytes;
  * docs/internals/protocol.md} §10).
  *
  * @param kind the kind of command
- * @param session the session id; for {@link Kind#OPEN}, a nonce by which the client recognizes the response
+ * @param session the session id; for {@link Kind#OPEN}, a random number by which the client recognizes the response
  * @param sequence the number in the session, from 1; 0 for all kinds except {@link Kind#APPLY}
  * @param acknowledgedBelow the lowest sequence whose result the client still awaits; results below it may be discarded
  * @param payload the application's bytes; empty for all kinds except {@link Kind#APPLY} and {@link Kind#RAISE}

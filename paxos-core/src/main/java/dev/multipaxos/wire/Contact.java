@@ -7,7 +7,7 @@ package dev.multipaxos.wire;
  * @param node the node
  * @param address {@code host:port}
  * @param bootCount how many times the node had opened its storage when it announced the address; 0 if the address comes
- *     from the founding record or an operator
+ *     from the bootstrap configuration or an operator
  * @param priority the leader priority; the eligible node with the highest priority leads
  * @param kind whether the node has a state machine
  * @param zone the node's zone; empty if none is configured

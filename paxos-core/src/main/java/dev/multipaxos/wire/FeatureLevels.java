@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each component of this
- * record is a number. Support for a number implies support for all lower numbers, and 0 is the baseline that every
- * version supports.
+ * record is a number that a newer release or a new setting may raise. Support for a number implies support for all
+ * lower numbers, and 0 is the baseline that every version supports.
  *
  * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
  *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
  *     adds {@link dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads. Level 5 adds timers and
  *     session-end events for a state machine. Level 6 adds {@link ControlMessage.CopyDigest}. Level 7 adds the {@link
- *     StoreBinding}, which is verified at startup. Level 8 adds {@link ControlMessage.ServiceRequest}. Level 9
- *     adds the second format of the hosts' catalog, and operator requests that name a group. Level 10 executes the
- *     commands of a session in order. Level 11 adds format 2 of {@code paxos-ranges}
+ *     StoreBinding}, which is verified at startup. Level 8 adds {@link ControlMessage.ServiceRequest}. Level 9 adds the
+ *     second format of the catalog (the list of all groups on a cluster of hosts), and operator requests that name a
+ *     group. Level 10 executes the commands of a session in order. Level 11 adds format 2 of {@code paxos-ranges}
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -113,8 +113,9 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     }
 
     /**
-     * {@return a copy whose library level is at most 1} Level 1 is enough to read a {@link Command.Kind#RAISE} command.
-     * The leader adds a higher level only for a feature that needs it.
+     * {@return a copy whose library level is at most 1} The leader starts from this copy when it proposes a {@link
+     * Command.Kind#RAISE} command. Level 1 is enough to read that command, and the leader requires a higher level only
+     * for a feature that needs it.
      */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);

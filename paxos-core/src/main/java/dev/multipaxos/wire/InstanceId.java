@@ -3,8 +3,8 @@ package dev.multipaxos.wire;
 /**
  * The instance id of a cluster. Clusters that were bootstrapped with the same configuration have the same cluster id,
  * so the instance id is needed to distinguish them. A command that opens a session carries a random number, and the
- * instance id is derived from the first such command in the log. All members therefore compute the same id without an
- * additional log entry, and earlier versions can replay the same log.
+ * instance id is derived from the first such command in the log. All members therefore compute the same id. The id
+ * needs no log entry of its own, so earlier library versions can still replay the log.
  */
 public final class InstanceId {
 

@@ -19,8 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the membership data that {@link RegisterCodec} encodes. A few bytes can encode very many empty list elements.
- * Lists are therefore read one element at a time, and the count is checked before the next element is allocated.
+ * Decodes the membership data that {@link RegisterCodec} encodes. Untrusted input could exhaust the heap, because an
+ * empty list element takes few bytes to encode but a whole object to decode. Lists are therefore read one element at a
+ * time, and the count is checked before the next element is allocated.
  */
 final class MembersReader {
 

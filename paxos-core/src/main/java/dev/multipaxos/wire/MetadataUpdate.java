@@ -9,8 +9,8 @@ import dev.multipaxos.wire.proto.MetadataProto;
  * A change of the library's own replicated metadata: the assigned node ids, and the cursors. A cursor is a consumer's
  * named position in the change feed, which is the stream of executed commands.
  *
- * <p>The change is logged as a command of a session that can never exist. Earlier versions therefore skip it like any
- * command of an expired session.
+ * <p>The change is logged as an ordinary command, but with a reserved session id that no client can have. Earlier
+ * library versions therefore skip it, as they skip any command of an expired session.
  *
  * @param kind the operation, which defines the meaning of the other components
  * @param name the name of a cursor

@@ -6,8 +6,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.CommonProto;
 
 /**
- * The conditions for opening a data directory. They are checked before any other data in the directory is read.
- * Protocol Buffers fields 1 to 4 of the encoding are the same as in the encoding of {@link FeatureLevels}.
+ * The conditions for opening a data directory. They are checked before any other data in the directory is read. The
+ * encoding extends that of {@link FeatureLevels}: Protocol Buffers fields 1 to 4 are the same in both.
  *
  * @param levels the feature levels that the reader must support
  * @param refusal why this data directory must not be used in the cluster again; empty if it may be used

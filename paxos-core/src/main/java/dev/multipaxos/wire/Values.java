@@ -14,8 +14,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes ballots, values and addresses, which occur in messages, records and handshakes. Some methods read
- * and write the bytes directly, and others convert to and from the generated Protocol Buffers classes.
+ * Encodes and decodes ballots, values (log entries) and addresses, which occur in messages, records and handshakes.
+ * Some methods read and write the bytes directly, and others convert to and from the generated Protocol Buffers
+ * classes.
  */
 public final class Values {
     private static final int BALLOT_ROUND = CommonProto.Ballot.ROUND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
@@ -119,7 +120,7 @@ public final class Values {
     }
 
     /**
-     * Reads the head of a value from {@code in}, and takes the value's content from {@code body}.
+     * Reads the header of a value from {@code in}, and takes the value's content from {@code body}.
      *
      * @param in positioned after the tag
      */

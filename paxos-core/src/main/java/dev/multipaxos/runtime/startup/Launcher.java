@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the runtime of a node or host. A process with an empty data directory may first have to find its cluster. In
- * that case, a background thread runs the {@link ClusterDiscovery} and then starts the runtime. Thread-safe.
+ * Starts the runtime (the running implementation) of a node, or of a host, which runs many groups. A process with an
+ * empty data directory may first have to find its cluster. In that case, a background thread runs the {@link
+ * ClusterDiscovery} and then starts the runtime. Thread-safe.
  *
  * @param <T> the type of the runtime
  */
@@ -119,7 +120,7 @@ public final class Launcher<T> {
         }
     }
 
-    /** {@return the identity; null if the start was cancelled} */
+    /** {@return the identity that the discovery has found for this process; null if the start was cancelled} */
     private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search)
             throws WireException {
         long warnedNanos = System.nanoTime();

@@ -17,8 +17,8 @@ import java.util.List;
  * @param address the member's advertised address; empty if the member is reached through its host
  * @param zone the member's zone; empty if it has none
  * @param priority the leader priority
- * @param forgetsRefusal whether to start even if the other members have earlier refused this data directory, and that
- *     refusal is stored
+ * @param forgetsRefusal whether to start even if this data directory holds a record that the other members have refused
+ *     it
  * @param cluster the name of the cluster if the member joins automatically; otherwise empty
  */
 public record MemberStart(
@@ -49,7 +49,10 @@ public record MemberStart(
                 join == null ? "" : join.cluster());
     }
 
-    /** Describes the start of a member whose bootstrap configuration is derived from a host's catalog. */
+    /**
+     * Describes the start of a member whose bootstrap configuration is derived from the catalog, which lists all groups
+     * of a cluster of hosts.
+     */
     public static MemberStart of(BootstrapConfig bootstrap) {
         return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false, "");
     }

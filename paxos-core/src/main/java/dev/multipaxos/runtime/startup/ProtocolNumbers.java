@@ -11,13 +11,13 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 
-/** Derives the protocol parameters from the founding record and a node's settings. */
+/** Derives the protocol parameters from the founding record (the bootstrap configuration) and a node's settings. */
 public final class ProtocolNumbers {
 
     /** The size of the chunks in which promises and catch-up responses are sent. */
     public static final int CHUNK_BYTES = 256 << 10;
 
-    /** The maximum size of a frame apart from its values. */
+    /** The maximum size of a frame (a network message), not counting the log values that it carries. */
     public static final int FRAME_OVERHEAD_BYTES = 4_096;
 
     private ProtocolNumbers() {}
@@ -44,7 +44,7 @@ public final class ProtocolNumbers {
     /**
      * Computes the parameters of a replica.
      *
-     * @param agreed the levels that all members support
+     * @param agreed the feature levels and size limits that all members support
      */
     public static Parameters parameters(GroupConfig<?, ?> settings, NodeIdentity identity, FeatureLevels agreed) {
         Limits limits = settings.limits();

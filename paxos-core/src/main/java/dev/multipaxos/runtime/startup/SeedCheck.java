@@ -26,8 +26,8 @@ import org.slf4j.Logger;
  * that case, because the cluster may need that member.
  *
  * <p>A node that is the only member of its cluster also waits for the first responses. Its data directory could be an
- * old copy from before the cluster grew. Such a node acknowledges commands without contacting any peer, so only a
- * seed's response can show in time that the directory is an old copy.
+ * old copy from before the cluster grew. A sole member acknowledges commands without contacting any peer, so only a
+ * seed's response can reveal the old copy before a command is acknowledged.
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
@@ -70,8 +70,9 @@ public final class SeedCheck implements Participation {
     }
 
     /**
-     * {@return whether a failed check may stop this process} A host (a process that runs many groups) is never stopped,
-     * because it can hold replicas without being a member of the catalog, the group that lists all groups.
+     * {@return whether a failed check may stop this process} A host (a process that runs many groups) is never stopped.
+     * On a host, the check is about the catalog, the group that lists all groups. A host may run replicas of other
+     * groups even if it is not a member of the catalog.
      */
     private boolean mayStop() {
         return identity.group() != BootstrapConfig.CATALOG;
@@ -96,7 +97,8 @@ public final class SeedCheck implements Participation {
      */
     public void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
-        // read first, because a response is evaluated before its seed is removed from the awaited set
+        // Read this before the results. A response is evaluated before its seed is removed from the awaited set, so if
+        // the set is empty now, the results that are read below are complete.
         boolean isComplete = awaited.isEmpty();
         String reason = outdated;
         if (reason != null) {
@@ -133,7 +135,8 @@ public final class SeedCheck implements Participation {
         long cluster = BootstrapConfigCodec.clusterId(response.foundingRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
-            // as the only member, this node must have voted for the membership change that the seed reports
+            // As the only member, this node must have voted for any membership change that the seed reports. If the
+            // change lies beyond the end of this directory's log, the directory is an old copy.
             if (soleMemberTop >= 0 && response.version() > soleMemberTop) {
                 outdated = "the directory of node " + identity.node() + " is an old copy: it ends at slot "
                         + soleMemberTop + " with this node as the only member, but node " + response.node() + " at "

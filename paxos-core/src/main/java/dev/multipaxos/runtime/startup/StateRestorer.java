@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Restores the state machine from the newest usable snapshot, unless the state machine's own store is more recent. Used
- * for one start, before the replay.
+ * Restores the state machine from the newest usable snapshot, unless the state machine's own store (its database) is
+ * more recent. An instance is used for one start, before the journal is replayed.
  */
 final class StateRestorer {
     private static final Logger LOG = NodeLog.of(StateRestorer.class);
@@ -45,7 +45,8 @@ final class StateRestorer {
     /**
      * Restores the state machine.
      *
-     * @param opened the result of opening the state machine's own store; 0 if the state machine has no store
+     * @param opened the result of {@code DurableStateMachine.open}, which is normally the last slot in the state
+     *     machine's own store; 0 if the state machine has no store
      * @return the resulting position of the state machine
      * @throws StorageException if no snapshot, log or other member can supply the required state
      */
@@ -64,8 +65,8 @@ final class StateRestorer {
             if (restored != null) {
                 checkAllWasRead(restored.slot());
                 if (restored.slot() < trimmedUpTo) {
-                    // The previous run received the snapshot while rebuilding, and stopped before the rebuild was
-                    // complete.
+                    // The previous run was fetching lost slots from its peers (rebuilding) when it received this
+                    // snapshot, and stopped before it had fetched them all.
                     LOG.warn(
                             "node {}: its snapshot ends at slot {}, but its log begins after slot {}; it"
                                     + " fetches the missing slots from the other members",
@@ -176,8 +177,8 @@ final class StateRestorer {
      * state from a peer. If the snapshot is now readable, the start fails with the advice to start again, so that the
      * next start can restore the snapshot.
      *
-     * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
-     *     log begins
+     * @throws StorageException {@code IO_FAILED} if the first read of a snapshot failed, and the restored state ends
+     *     before the log begins
      */
     private void checkAllWasRead(long restored) throws StorageException {
         boolean alone = execution.members().now().isOnly(settings.node());

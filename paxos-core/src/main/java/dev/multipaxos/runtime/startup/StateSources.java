@@ -14,10 +14,10 @@ import java.util.function.Supplier;
  * process that knows the cluster's address can connect as a joining node, with any state, so only members and the
  * leader qualify.
  *
- * <p>There is one exception. A node that missed membership changes may be unable to reach a quorum of its outdated
- * membership. It can then learn of the changes only from a peer outside that membership. Such a peer qualifies if its
- * state machine has no database of its own (a store), or if the peer has verified that its store belongs to this
- * cluster. Owned by the event loop.
+ * <p>There is one exception. If this node has missed membership changes, it may be unable to reach a quorum of the
+ * members that it knows. It can then learn of the changes only from a peer that it does not know as a member. Such a
+ * peer qualifies if its state machine has no database of its own (a store), or if the peer has verified that its store
+ * belongs to this cluster. Owned by the event loop.
  */
 public final class StateSources {
 
@@ -66,7 +66,10 @@ public final class StateSources {
         return members.isPhase1Quorum(reached);
     }
 
-    /** Accept and Heartbeat messages need no check here, because their sender was elected by a quorum. */
+    /**
+     * Returns the slot up to which a message claims that the log is chosen. Accept and Heartbeat messages count as 0:
+     * they need no check, because their sender was elected by a quorum.
+     */
     private static long claimedProgress(Message message) {
         if (message instanceof Message.PreVote request) {
             return request.chosenUpTo();

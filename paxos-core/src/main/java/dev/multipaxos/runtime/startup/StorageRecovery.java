@@ -278,8 +278,8 @@ public final class StorageRecovery {
 
     /**
      * Imports the data that the state machine's store held before the cluster existed. The data is recorded as if it
-     * were a snapshot of slot 1, so no journal has a value for that slot. Other nodes therefore need a snapshot. If
-     * they could build their state from the log alone, that state would lack the imported data.
+     * were a snapshot of slot 1, so no journal has a value for that slot. This forces every other node to fetch a
+     * snapshot. A node that built its state from the log alone would lack the imported data.
      */
     private void recordImport(JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.installed() == 0) {
@@ -318,8 +318,8 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks that this node supports the feature levels that its accepted values require. Those values may have been
-     * chosen without this node's knowledge.
+     * Checks that this node supports the feature levels that its accepted values require. The node may have to execute
+     * those values, because they may have been chosen without its knowledge.
      */
     private void checkVotes(Durable durable) {
         for (Message.Entry entry : durable.entries()) {
@@ -332,8 +332,9 @@ public final class StorageRecovery {
 
     /**
      * Replaces the bootstrap configuration of a node that has never voted (see decision 32 in {@code docs/decisions}).
-     * The recorded storage ids of the peers are kept, each with the id of the cluster in which it was recorded. If the
-     * original configuration is restored later, the node therefore still rejects duplicates of those peers.
+     * The peers' recorded storage ids, which identify their data directories, are kept. Each is kept with the id of the
+     * cluster in which it was recorded. If the original configuration is restored later, the node therefore still
+     * rejects a peer that returns with a different data directory.
      */
     private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
@@ -388,10 +389,11 @@ public final class StorageRecovery {
     }
 
     /**
-     * Writes an {@code Installed} record for the state machine's initial slot if the snapshot or the state machine's
-     * own store is ahead of the journal. This happens in two cases. A snapshot from another member may have become
-     * durable before the record of its installation did. Or a chosen value may have been executed while the journal
-     * still held this node's vote for another value. Such a vote must never be mistaken for the chosen value.
+     * Writes an {@code Installed} record for the state machine's initial slot, if the journal does not show how the
+     * state machine got that far. The record keeps this node's votes up to that slot from being mistaken for the chosen
+     * values. The state can be ahead of the journal in two cases. A snapshot from another member may have become
+     * durable before the record of its installation did. Or the state machine's own store may hold the effect of a
+     * chosen value while the journal still holds this node's vote for another value.
      */
     private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.vouchesFor(slot)

@@ -77,9 +77,10 @@ final class StoreCheck {
                 ? Kind.EXISTING_DATA
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
         this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
-        // The library keeps its own entries, such as sessions, in the store. If a store reports a slot but contains
-        // none of these entries, the application assigned that slot itself. The slot does not come from another
-        // cluster's log.
+        // A sole initial member may bootstrap with a store that already has data, unless that data comes from another
+        // cluster. The library keeps its own entries, such as sessions, in the store. If a store reports a slot but
+        // contains none of these entries, the application assigned that slot itself, so the data does not come from
+        // another cluster's log.
         this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != bootstrapCheck.cluster())) {

@@ -29,7 +29,7 @@ public final class QueryRunner {
     /** Expired queries are purged only when at least this many queries wait. */
     private static final int PURGE_MIN = 256;
 
-    /** A thread yields to other groups after it has run this replica's queries for this long. */
+    /** After a thread has run this replica's queries for this long, it lets the queries of other groups run. */
     private static final long SHARE_NANOS = 1_000_000;
 
     private final int runningMax;
@@ -80,8 +80,9 @@ public final class QueryRunner {
     }
 
     /**
-     * Removes and returns the queries whose calls have ended, so that their views can be closed. The limit on pending
-     * requests no longer counts these queries, so their open views could otherwise accumulate while a slow query runs.
+     * Removes and returns the queries whose calls have ended, so that their views can be closed. Otherwise open views
+     * could accumulate without bound while a slow query runs, because an ended call no longer counts toward the node's
+     * limit on pending requests.
      */
     private synchronized List<Pending<?>> takeExpired() {
         if (waiting.size() < purgeAt) {

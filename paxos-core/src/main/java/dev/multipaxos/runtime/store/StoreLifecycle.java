@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a {@link ManagedStateMachine} after its last user has finished. Closing a native store while another thread
- * uses it would crash the process. Thread-safe.
+ * Closes a {@link ManagedStateMachine} after the last task that uses it (a user) has finished. Closing a native
+ * database while another thread uses it would crash the process. Thread-safe.
  */
 public final class StoreLifecycle {
     private @Nullable ManagedStateMachine<?, ?> machine; // All fields are guarded by this.

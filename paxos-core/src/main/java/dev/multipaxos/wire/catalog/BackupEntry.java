@@ -16,7 +16,8 @@ public sealed interface BackupEntry {
      * Changes the list of groups.
      *
      * @param at the catalog's slot, log time, feature levels and membership after the change
-     * @param changed the groups that were added or changed. If any host has changed, it also lists all hosts
+     * @param changed a catalog state with only the groups that were added or changed. If any host has changed, this
+     *     state also lists all hosts
      * @param removed the ids of the groups that were removed
      * @param unknownSinceMillis 0 if the change happened at the log time in {@code at}. Otherwise the entry combines
      *     changes that happened at unknown moments between this time and the log time
@@ -34,8 +35,8 @@ public sealed interface BackupEntry {
     record Slots(int group, Bytes logPart) implements BackupEntry {}
 
     /**
-     * Marks a gap in the backup of a group's log. A snapshot or the removal of the group follows. The earlier entries
-     * contain every command that the group acknowledged before {@code completeMillis}.
+     * Marks a gap in the backup of a group's log. A later entry is either a snapshot of the group or the group's
+     * removal. The earlier entries contain every command that the group acknowledged before {@code completeMillis}.
      */
     record Gap(int group, long completeMillis) implements BackupEntry {}
 

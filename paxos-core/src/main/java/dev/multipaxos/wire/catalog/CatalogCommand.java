@@ -6,8 +6,9 @@ import java.util.List;
  * A command that changes the catalog, which lists all groups and their replicas. Every command is idempotent. If a
  * command has a {@code heard} field, that field lists the hosts that the sender can reach.
  *
- * <p>{@link Upgrade} may be proposed only when the catalog's log has reached feature level 9. {@link Resize}, {@link
- * Cancel}, {@link Dropped} and {@link Repair} may be proposed only after {@code Upgrade}.
+ * <p>The catalog starts in format 1, and {@link Upgrade} switches it to format 2. {@code Upgrade} may be proposed only
+ * when the catalog's log has reached feature level 9. {@link Resize}, {@link Cancel}, {@link Dropped} and {@link
+ * Repair} may be proposed only after {@code Upgrade}.
  */
 public sealed interface CatalogCommand {
 
@@ -20,7 +21,7 @@ public sealed interface CatalogCommand {
      * @param isDefault whether the application has not specified a number of replicas. In that case, {@code replicas}
      *     is the default number, or the number of hosts if that is lower, and the group grows when hosts join. Format 1
      *     of the catalog ignores this field
-     * @param seed the data that the group starts with. A seed requires format 2
+     * @param seed identifies the backup data that the group starts with, if any. Such data requires format 2
      */
     record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault, GroupEntry.Seed seed)
             implements CatalogCommand {
@@ -64,7 +65,10 @@ public sealed interface CatalogCommand {
     /** Changes the number of a group's replicas. */
     record Resize(String name, int replicas, List<Integer> heard) implements CatalogCommand {}
 
-    /** Returns a group that is moving to its former hosts. The result is 0 if the group is not moving. */
+    /**
+     * Cancels the move of a group, so that the group goes back to its former hosts. The result is 0 if the group is not
+     * moving.
+     */
     record Cancel(String name) implements CatalogCommand {}
 
     /**

@@ -55,8 +55,8 @@ public record GroupEntry(
 
     /**
      * The value of {@code replicas} if the wanted number is unknown. Format 1 of the catalog did not store that number.
-     * If a group from that time has fewer replicas than the default, the application may have requested that size, or
-     * there may have been too few hosts.
+     * The actual number does not reveal it: a group may have fewer replicas than the default because the application
+     * requested that size, or because there were too few hosts.
      */
     public static final int UNSTATED = 0;
 
@@ -68,8 +68,8 @@ public record GroupEntry(
      * @param number the id of the membership change that carries out the latest request; 0 if there is no change
      * @param formerHosts the hosts before the first request, ascending
      * @param formerReplicas the value of {@code replicas} before the first request
-     * @param smallest the size of the smallest configuration that was requested. If a group is being removed and was
-     *     not moving, this is the size that the group had
+     * @param smallest the smallest number of members that any of the requests asked for. If a group is being removed
+     *     and was not moving, this is the size that the group had
      */
     public record Change(int number, List<Integer> formerHosts, int formerReplicas, int smallest) {
 
@@ -84,7 +84,7 @@ public record GroupEntry(
      * One assignment of a group's replica to a host.
      *
      * @param member the replica's member id in the group, which is host id + 10,000 × {@link #moves()}. Member ids are
-     *     never reused, so the formula gives a new id to a replica that returns to an earlier host
+     *     never reused, and the formula ensures this even if the group returns to an earlier host
      * @param number the number that identifies the placement in the host's data directory; it is unique on that host
      * @param leaving whether the placement is deleted once the change in progress is complete
      */
@@ -226,7 +226,7 @@ public record GroupEntry(
      * know which configuration is in effect, so it considers the former configuration and all requested ones.
      */
     public boolean mayHaveQuorum() {
-        // A host that rebuilds its replica has an old and a new placement, but runs only one of them.
+        // A host that replaces its replica with an empty one has an old and a new placement, but runs only one of them.
         List<Integer> left = hostsOf(placements).stream().distinct().toList();
         long former = left.stream().filter(change.formerHosts()::contains).count();
         return 2 * left.size() > change.smallest()
@@ -234,8 +234,8 @@ public record GroupEntry(
     }
 
     /**
-     * {@return a copy in which the group is moving to the given hosts} A host that the group was about to leave keeps
-     * its placement.
+     * {@return a copy in which the group is moving to the given hosts} If the group was about to leave one of these
+     * hosts, that host keeps its existing placement.
      *
      * @param number the number of the change and of the new placements
      */

@@ -36,7 +36,7 @@ public record HostEntry(
         types = List.copyOf(types);
     }
 
-    /** Creates an entry of format 1. */
+    /** Creates an entry for format 1 of the catalog, which has no zones or roles. */
     public HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
         this(id, storageId, types, groupsMax, retired, "", Role.UNKNOWN);
     }

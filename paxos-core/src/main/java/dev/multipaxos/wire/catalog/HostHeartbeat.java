@@ -45,7 +45,10 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      */
     public record Heard(long life, long number, long claims, boolean lacksClaims) {}
 
-    /** The claims numbered above {@code from} and up to {@code to}, except those superseded by later claims. */
+    /**
+     * A host numbers its claims in order. This record holds the claims with numbers above {@code from} and up to {@code
+     * to}, except those that later claims have replaced.
+     */
     public record Claims(long from, long to, List<Claim> all) {}
 
     /**

@@ -1,4 +1,7 @@
-/** The encodings of the hosts' catalog and heartbeats. Internal. */
+/**
+ * The encodings that hosts (processes that run many groups) use for their list of groups and their heartbeats.
+ * Internal.
+ */
 @NullMarked
 package dev.multipaxos.wire.catalog;
 

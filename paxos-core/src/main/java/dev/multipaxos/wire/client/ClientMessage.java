@@ -64,8 +64,7 @@ public sealed interface ClientMessage {
          */
         OUTSIDE_WINDOW,
         /**
-         * The session is unknown or has expired. The command may have been executed, unless this was its first
-         * submission.
+         * The session is unknown or has expired. If the command was submitted before, it may have been executed then.
          */
         SESSION_EXPIRED,
         /** The command was executed earlier, and the client has already acknowledged its result. */
@@ -280,8 +279,9 @@ public sealed interface ClientMessage {
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, or empty. It is set if disks are so full that
-     *     this member could not accept commands even as the leader, and it knows of no other member that could
+     * @param diskFull a human-readable description of the full disks, or empty. It is set if full disks would keep this
+     *     member from accepting commands even as the leader, and the member knows of no other member that could accept
+     *     them
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**
@@ -372,7 +372,7 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * Wraps a frame that is sent to or from one of a host's groups.
+     * Wraps a frame that is sent to or from one of the groups of a host, which is a process that runs many groups.
      *
      * @param group the group id, which is never reused by a later group with the same name
      * @param frame the inner frame, with a head and a body like any frame between a client and a member. An empty frame
@@ -447,7 +447,7 @@ public sealed interface ClientMessage {
      * Reports that a host did not pass a {@link Named} request to the group.
      *
      * @param id the request id
-     * @param unknown whether the host's copy of the catalog has no group with the name
+     * @param unknown whether the host's copy of the catalog (the list of all groups) has no group with the name
      * @param reason a human-readable explanation
      * @param addresses the addresses of the hosts that may be able to respond
      */
@@ -465,7 +465,8 @@ public sealed interface ClientMessage {
         /** Propose no values in any group for {@code number} milliseconds; 0 ends the pause. */
         PAUSE,
         /**
-         * Create {@code group} for a restore. The body is the catalog's command. The task is polled like {@link #MOVE}.
+         * Create {@code group} for a restore from a backup. The body is the command that adds the group to the catalog
+         * (the list of all groups). The sender learns the outcome with {@link #POLL}.
          */
         CREATE_SEEDED,
         /**

@@ -11,7 +11,7 @@ import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.MembersProto;
 import java.io.IOException;
 
-/** Encodes and decodes the frames with which a node looks for its cluster. */
+/** Encodes and decodes the messages with which a node looks for its cluster. */
 final class DiscoveryFields {
     private static final Parser<MembersProto.Discovered> RESPONSE =
             HeaderFields.parser(MembersProto.Discovered.parser());

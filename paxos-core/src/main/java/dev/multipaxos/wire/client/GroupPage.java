@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * One page of a host's list of groups.
+ * One page of the list of groups that a host (a process that runs many groups) returns to an operator.
  *
  * @param groups the groups, ascending by id
  * @param next the id after which the next page starts; 0 if this is the last page
@@ -18,7 +18,7 @@ import java.util.List;
 public record GroupPage(List<Row> groups, int next, boolean filtered) {
 
     /**
-     * One group, as the catalog lists it.
+     * One group in the list.
      *
      * @param replica the status of the responding host's replica in text form; empty if the host has no replica
      */

@@ -13,7 +13,7 @@ import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
 
-/** Encodes and decodes the heads of frames between an operator and a member. */
+/** Encodes and decodes the headers of the messages between an operator and a member. */
 final class OperatorFields {
     private static final Parser<ClientProto.Operate> OPERATE = HeaderFields.parser(ClientProto.Operate.parser());
     private static final Parser<ClientProto.Operated> OPERATED = HeaderFields.parser(ClientProto.Operated.parser());

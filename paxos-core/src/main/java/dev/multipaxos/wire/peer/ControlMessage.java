@@ -110,7 +110,7 @@ public sealed interface ControlMessage {
      */
     record SnapshotId(long slot, long bytes, int checksum) {}
 
-    /** Offers a snapshot because the sender's log no longer contains the requested slots. */
+    /** Offers a snapshot, because the sender's log no longer contains the slots that the receiver has requested. */
     record SnapshotOffer(SnapshotId id) implements ControlMessage {}
 
     /**
@@ -165,7 +165,7 @@ public sealed interface ControlMessage {
      * these digests to detect divergence.
      *
      * @param upTo the last slot of the interval
-     * @param program a fingerprint of the build; digests with different fingerprints are not compared
+     * @param program a fingerprint of the application's code; digests with different fingerprints are not compared
      * @param commands the number of commands whose results are hashed; 0 if the digest does not cover results
      * @param answers the checksum of these results
      * @param marks samples of the running checksum, which are used to locate the first result that differs between two
@@ -175,9 +175,7 @@ public sealed interface ControlMessage {
      */
     record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
             implements ControlMessage {
-        /**
-         * The maximum number of checksum samples. Even the smallest permitted frame can hold that number of samples.
-         */
+        /** The maximum number of checksum samples. This many samples fit even into the smallest permitted frame. */
         public static final int MARKS_MAX = 1_024;
     }
 

@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.util.OptionalLong;
 
 /**
- * Encodes and decodes {@link ControlMessage} messages in the heads of peer frames. {@link SnapshotFields} handles the
- * snapshot transfer messages.
+ * Encodes and decodes {@link ControlMessage} messages in the headers of frames between members. {@link SnapshotFields}
+ * handles the snapshot transfer messages.
  */
 final class ControlMessageFields {
     private static final Parser<PeerProto.Forward> FORWARD = HeaderFields.parser(PeerProto.Forward.parser());

@@ -1,8 +1,7 @@
 package dev.multipaxos.wire.peer;
 
 /**
- * The routing and identity fields of every frame between nodes. The runtime's driver fills in these fields when it
- * sends the frame.
+ * The routing and identity fields of every frame between nodes. They are filled in when the frame is sent.
  *
  * @param cluster the cluster
  * @param group the group

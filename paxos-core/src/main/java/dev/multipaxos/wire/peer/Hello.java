@@ -31,7 +31,7 @@ public sealed interface Hello {
      * @param address the sender's address, {@code host:port}; empty if the sender runs an earlier version
      * @param priority the sender's {@link Contact#priority}
      * @param kind the sender's {@link Contact#kind}
-     * @param firstChange the first membership change that the sender knows of; 0 if none
+     * @param firstChange the id of the first membership change that the sender knows of; 0 if none
      * @param zone the sender's {@link Contact#zone}
      * @param instanceId the sender's {@link InstanceId}
      * @param restartPoint the sender's {@link RestartPoint}, which peers use to detect a stale copy of a data
@@ -141,7 +141,8 @@ public sealed interface Hello {
      * @param cluster the expected cluster id, or 0 to accept any cluster
      * @param group the group id
      * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator sets this,
-     *     because it does not know whether an address belongs to a node or a host
+     *     because it does not know whether an address belongs to a node of one group or to a host, which runs many
+     *     groups
      * @param discovers whether the sender is a node that is looking for its cluster
      */
     record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) implements Hello {

@@ -18,15 +18,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decodes a {@link Message} from the head of a peer frame, and rejects field values that a correct member never sends.
- * The messages of normal operation are decoded by hand for speed. Messages with lists are also decoded by hand, so that
- * each element is validated before the next is allocated. All other messages are decoded with the generated classes.
+ * Decodes a {@link Message} from the header of a frame between members, and rejects field values that a correct member
+ * never sends. The messages of normal operation are decoded by hand for speed. Messages with lists are also decoded by
+ * hand, so that each element is validated before the next is allocated. All other messages are decoded with the
+ * generated classes.
  */
 final class MessageReader {
     /**
      * The maximum number of slot ranges in a message. The number is limited because a set of ranges is built one range
-     * at a time, which takes quadratic time. The limit covers the worst case for the default size of the ring (the
-     * buffer of slots in memory): a vote in every second slot.
+     * at a time, which takes quadratic time. The worst case is a member that votes in every second slot of its ring
+     * (the buffer of slots in memory). The limit covers that case for a ring of the default size.
      */
     static final int RANGES_MAX = 1024;
 

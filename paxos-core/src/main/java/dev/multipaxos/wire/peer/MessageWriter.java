@@ -9,8 +9,8 @@ import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 
 /**
- * Encodes a {@link Message} in the head of a peer frame. The four messages of normal operation are encoded by hand,
- * without builders or copies. All other messages are encoded with the generated classes.
+ * Encodes a {@link Message} in the header of a frame between members. The four messages of normal operation are encoded
+ * by hand, without builders or copies. All other messages are encoded with the generated classes.
  */
 final class MessageWriter {
 

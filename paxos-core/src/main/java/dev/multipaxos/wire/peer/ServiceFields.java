@@ -11,7 +11,7 @@ import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import dev.multipaxos.wire.proto.PeerProto.ServiceStatus;
 import java.io.IOException;
 
-/** Encodes and decodes {@link ServiceRequest} and {@link ServiceResponse} in the heads of peer frames. */
+/** Encodes and decodes {@link ServiceRequest} and {@link ServiceResponse} in the headers of frames between members. */
 final class ServiceFields {
     private static final Parser<PeerProto.ServiceRequest> REQUEST =
             HeaderFields.parser(PeerProto.ServiceRequest.parser());

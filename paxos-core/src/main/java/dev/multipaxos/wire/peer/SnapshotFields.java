@@ -11,7 +11,7 @@ import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import java.io.IOException;
 
-/** Encodes and decodes the snapshot transfer messages in the heads of peer frames. */
+/** Encodes and decodes the snapshot transfer messages in the headers of frames between members. */
 final class SnapshotFields {
     private static final Parser<PeerProto.SnapshotOffer> OFFER = HeaderFields.parser(PeerProto.SnapshotOffer.parser());
     private static final Parser<PeerProto.SnapshotRequest> REQUEST =

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param logTimeMillis the log time after the last slot of the snapshot; 0 for a log file
  * @param writtenMillis the time at which the backup began, according to the clock of the machine that took the backup
  * @param members the members' addresses at that time
- * @param isStale whether the snapshot was taken without the confirmation of a quorum
+ * @param isStale whether the snapshot may be out of date, because no quorum has confirmed that it is current
  * @param instanceId the cluster's {@link InstanceId}
  * @param encryption the encryption parameters; null if the content is not encrypted
  * @param group the group's name, if the backup holds only one group of a cluster of hosts; empty if the backup covers
@@ -118,7 +118,8 @@ public record BackupHeader(
 
     /**
      * {@return whether the file belongs to a backup of hosts (processes that run many groups)} Such a file contains the
-     * entries of many groups. Its slot numbers count batches of these entries, and not the slots of any group.
+     * entries of many groups. The slot numbers of the file count batches of these entries. They are unrelated to the
+     * slots of any group.
      */
     public boolean isOfHosts() {
         return founding.group() == BootstrapConfig.CATALOG;

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster in which the peer was contacted; 0 if the record was written by an earlier version, which
  *     knew only one cluster
  * @param restartToken the random number in the peer's {@link RestartPoint} at that boot count; 0 if it is not known
- * @param ownRestartPoint the restart point of this member's own data directory; null in a record that was written on
- *     contact with the peer
+ * @param ownRestartPoint the restart point of this member's own data directory. At startup, the member stores that
+ *     point by rewriting the record of one peer. Null in a record that was written on contact with the peer
  */
 public record PeerStorageRecord(
         int node,
@@ -53,9 +53,9 @@ public record PeerStorageRecord(
     }
 
     /**
-     * Merges this record with another record for the same storage id. The other record may have a higher boot count or
-     * position, because an earlier library version may have run and recorded those numbers before this record was
-     * rewritten.
+     * Merges this record with another record for the same storage id. The record that was written later need not have
+     * the higher numbers. It may be a mere copy of an old record, while an earlier library version has meanwhile run
+     * and recorded the peer's progress in the other record.
      *
      * @param other the other record; it is ignored if it is null or has a different storage id
      * @return a record with the higher of the two boot counts and the higher of the two positions

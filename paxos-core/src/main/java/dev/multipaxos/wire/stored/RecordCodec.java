@@ -24,9 +24,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes journal records. A record has a kind number, a head and a body. The head is a varint length and a
- * Protocol Buffers message. The body contains the commands of the record's value. The storage layer keeps the kind
- * number and the slot range next to the head and the body. Stateless and thread-safe.
+ * Encodes and decodes journal records. Protocol records hold the Paxos state, such as promises and votes. Runtime
+ * records hold the node's other durable state. A record has a kind number, a head and a body. The head is a varint
+ * length and a Protocol Buffers message. The body contains the commands of the record's value. The storage layer keeps
+ * the kind number and the slot range next to the head and the body. Stateless and thread-safe.
  */
 public final class RecordCodec {
     /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.PeerStorageRecord}. */

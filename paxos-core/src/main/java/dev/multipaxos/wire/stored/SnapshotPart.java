@@ -83,7 +83,7 @@ public sealed interface SnapshotPart {
      *
      * @param firstSlot the first slot to which this configuration applies; the configuration applies until the next
      *     configuration begins
-     * @param founding the record that defines the configuration
+     * @param founding the members and quorums, in the form of a bootstrap configuration
      */
     record Configuration(long firstSlot, BootstrapConfig founding) implements SnapshotPart {}
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param name the name
  * @param id distinguishes the cursor from a deleted one with the same name
- * @param slot the slot of the first command that the consumer has not committed
+ * @param slot the slot of the first command that the consumer has not yet reported as processed
  * @param index the index of that command within its slot
  * @param retainedBytesMax the limit. If more log than this follows the cursor, the journals are no longer kept for it
  * @param marks the most recent marks that the cursor has not passed yet
@@ -27,8 +27,8 @@ public record StoredCursor(String name, long id, long slot, int index, long reta
     }
 
     /**
-     * {@return whether the log after the cursor is within the limit} As many marks as steps are allowed, because the
-     * log between the cursor and the first mark may be less than a full step.
+     * {@return whether the log after the cursor is within the limit} Sixteen marks still count as within the limit,
+     * because the log between the cursor and the first mark may be less than a full step.
      */
     public boolean retains() {
         return marks.size() <= STEPS;
