@@ -10,8 +10,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BookmarkTest {
 
+    /**
+     * A bookmark records the last slot that a caller has seen, and that slot's group. Once it is used with a second
+     * group, its slot counts as unknown.
+     */
     @Test
-    void a_bookmark_keeps_its_first_group_and_loses_its_slot_in_a_second_group() {
+    void a_bookmark_that_is_used_with_two_groups_has_no_known_slot() {
         Bookmark seen = new Bookmark();
         seen.inGroup(7).raise(12);
         seen.inGroup(7).raise(9);
@@ -21,6 +25,7 @@ class BookmarkTest {
         assertThat(Bookmark.parse(seen.token()).slot()).isEqualTo(Long.MAX_VALUE);
     }
 
+    /** The read must reflect a bookmark, which is given in its text form {@code group.slot}. */
     @ParameterizedTest
     @CsvSource({
         "0.0, LOCAL, 0",

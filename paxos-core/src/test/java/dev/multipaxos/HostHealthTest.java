@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests what is derived from the status of hosts: their health, their text form and whether one can be stopped. */
+/**
+ * Tests what is derived from the status of a host (a process that runs many groups): its health, the status as text,
+ * and whether the host can be stopped. The catalog is the group that lists all groups.
+ */
 class HostHealthTest {
 
     private static final List<Integer> FIRST = List.of(1, 2, 3);
@@ -110,7 +113,7 @@ class HostHealthTest {
     }
 
     @Test
-    void many_stopped_groups_are_one_warning_whose_names_can_be_withheld() {
+    void many_stopped_groups_give_one_warning_and_their_names_can_be_omitted() {
         host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 900, List.of("alice", "bob"), "overdrawn"));
 
         assertThat(host.status().health().toString())
@@ -131,8 +134,9 @@ class HostHealthTest {
         assertThat(host.status().health().isLive()).isTrue();
     }
 
+    /** The same text can also be parsed as a node's status, which yields the status of the host's catalog replica. */
     @Test
-    void the_text_of_a_host_round_trips_and_is_also_the_text_of_its_catalog() {
+    void the_status_of_a_host_survives_a_round_trip_through_text() {
         host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 7, List.of("groups 5", "transfer x"), "why"));
         String text = StatusText.write(host.status());
 

@@ -114,6 +114,7 @@ class SettingsTest {
                 .contains("frameBytes 4194304 must hold the largest value, 4194304 bytes");
     }
 
+    /** The memory limit is divided into shares, one for each kind of data that a node holds. */
     @Test
     void the_memory_shares_never_exceed_the_memory_limit() {
         for (long memory : new long[] {0, 1, 64 << 20, (64 << 20) + 13, 256 << 20, 1L << 40}) {
@@ -198,7 +199,7 @@ class SettingsTest {
     }
 
     @Test
-    void a_larger_window_also_enlarges_the_slot_buffer() {
+    void allowing_more_slots_in_flight_also_enlarges_the_slot_buffer() {
         assertThat(Limits.defaults().withAlpha(4_096).ring()).isEqualTo(8_192);
         assertThat(Limits.defaults().withAlpha(4_096).withRing(4_096).problems())
                 .containsExactly("ring 4096 must be at least 2 × alpha (8192)");

@@ -35,7 +35,7 @@ class AcceptorTest {
     }
 
     @Test
-    void votes_at_two_ballots_in_one_turn_are_sent_in_separate_messages() {
+    void votes_at_two_ballots_in_one_loop_iteration_are_sent_in_separate_messages() {
         Driver driver = cluster.node(2).driver();
         driver.handle(new Input.Received(1, new Accept(PROMISED, 1, value("a"), 0)));
         driver.handle(new Input.Received(3, new Accept(new Ballot(6, 3), 2, value("b"), 0)));

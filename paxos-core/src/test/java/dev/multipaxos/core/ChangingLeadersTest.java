@@ -15,9 +15,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests lease reads and read confirmation rounds during a membership change ({@code docs/internals/membership.md} §4).
- * Leases last 100 time units, and the leader relies on a lease for 90 units. All clocks stay at 0 unless a test
- * advances them.
+ * Tests two ways in which a leader knows that it may serve a read: its lease, and a round of confirmations from a
+ * quorum. The tests cover a membership change ({@code docs/internals/membership.md} §4). Leases last 100 time units,
+ * and the leader relies on a lease for 90 units. All clocks stay at 0 unless a test advances them.
  */
 class ChangingLeadersTest {
     private static final long LENGTH = 100;

@@ -15,9 +15,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-threaded test cluster. It uses real replicas and drivers. Lists simulate the network and the disks, and the
- * test advances the clock. It checks the safety invariants after every event, and throws an {@link AssertionError} on a
- * violation.
+ * A single-threaded test cluster. It uses real replicas and real drivers, which hold back a replica's messages until
+ * its journal records are durable. Lists simulate the network and the disks, and the test advances the clock. It checks
+ * the safety invariants after every event, and throws an {@link AssertionError} on a violation.
  */
 final class Cluster {
 

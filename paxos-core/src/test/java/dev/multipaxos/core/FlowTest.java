@@ -122,7 +122,7 @@ class FlowTest {
     }
 
     @Test
-    void a_quorum_member_that_is_short_of_memory_delays_progress_by_at_most_a_heartbeat() {
+    void a_needed_voter_that_is_short_of_memory_delays_progress_by_at_most_a_heartbeat() {
         // The byte limit for chosen slots that stay in memory is twice the limit for slots in flight.
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);

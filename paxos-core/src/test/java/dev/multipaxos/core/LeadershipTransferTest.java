@@ -127,6 +127,10 @@ class LeadershipTransferTest {
                 .containsOnlyOnce(true);
     }
 
+    /**
+     * Node 1 starts a transfer, but is then elected again at a higher ballot. A delayed message of the old transfer
+     * must not end the new lease.
+     */
     @Test
     void a_stale_transfer_does_not_release_a_lease_granted_to_a_later_ballot_of_the_same_node() {
         lead();

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs random schedules on real replicas and drivers. Messages are lost, duplicated and reordered, and links fail.
- * Disks and state machines are slow, and crashes lose unsynced records. {@link Cluster} checks safety after every
- * event. At the end all faults are healed, and the group must choose a new value.
+ * Runs random schedules of events on real replicas. Messages are lost, duplicated and reordered, and links fail. Disks
+ * and state machines are slow, and crashes lose unsynced records. {@link Cluster} checks safety after every event. At
+ * the end all faults are healed, and the group must choose a new value.
  *
  * <p>{@code -Drandom.seeds=N} runs N seeds, starting at {@code -Drandom.first=F}. {@code -Drandom.seed=S} runs only
  * seed S.
@@ -239,8 +239,8 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Redelivers a pre-vote of the first campaign. From the response, the partitioned leader learns how far the log
-         * has been chosen.
+         * Redelivers a pre-vote request of the first campaign. From the response, the partitioned leader learns how far
+         * the log has been chosen.
          */
         private void redeliverOldPreVote() {
             int from = 1 + random.nextInt(size);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a replica and its driver release values that they no longer need, so that the garbage collector can
- * reclaim them.
+ * Tests that a replica and its driver (which connects the replica to the disk and the network) release values that they
+ * no longer need, so that the garbage collector can reclaim them.
  */
 @Timeout(60)
 class ReachabilityTest {
@@ -193,7 +193,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void values_merged_by_a_new_leader_are_released_once_the_slot_is_chosen_and_held() {
+    void values_from_promises_are_released_once_the_slot_is_chosen_and_all_members_have_it() {
         Node leader = new Node(1, 2, 3);
         List<WeakReference<byte[]>> merged = lead(leader);
         Ballot ballot = leader.driver.replica().ballot();
@@ -213,7 +213,7 @@ class ReachabilityTest {
 
     @Test
     @Tag("long")
-    void values_merged_by_a_candidate_are_released_when_it_steps_down() {
+    void values_from_promises_are_released_when_the_candidate_steps_down() {
         Node leader = new Node(1, 2, 3);
         List<WeakReference<byte[]>> merged = lead(leader);
         accept(leader, new Ballot(9, 3), 1, 30);

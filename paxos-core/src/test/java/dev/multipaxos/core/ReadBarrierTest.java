@@ -31,6 +31,7 @@ class ReadBarrierTest {
         reads.onHeartbeatAck(from, new HeartbeatAck(BALLOT, 0, round), effects);
     }
 
+    /** Before it serves reads, a leader asks a quorum to confirm its leadership. Each such request is a round. */
     @Test
     void a_read_is_confirmed_when_a_quorum_acknowledges_its_round_or_a_later_one() {
         assertThat(startRead(71, 10)).isTrue();

@@ -136,8 +136,8 @@ class RebuildingTest {
     }
 
     /**
-     * The two disks together hold every slot. However, each node needs a value that comes after the first slot that the
-     * other node has lost.
+     * The two disks together hold every slot. However, a node must serve slots that come after a slot that it has lost
+     * itself.
      */
     @Test
     void two_nodes_that_lost_different_slots_rebuild_from_each_other_while_the_third_is_down() {
@@ -274,7 +274,7 @@ class RebuildingTest {
     }
 
     @Test
-    void the_state_of_a_rebuilding_replica_can_be_restored_and_rebuilding_starts_again_after_a_crash() {
+    void rebuilding_survives_a_restore_of_the_replica_state_and_starts_again_after_a_crash() {
         heal();
         cluster.tickAll(cluster.parameters.heartbeatTicks());
         for (int i = 0; i < 3; i++) {

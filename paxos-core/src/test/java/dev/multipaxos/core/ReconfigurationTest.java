@@ -15,9 +15,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests membership changes ({@code docs/internals/membership.md}). Node n has storage id n × 100. */
+/**
+ * Tests membership changes ({@code docs/internals/membership.md}). A change is settled once the new members hold all
+ * earlier slots, so that the removed members are no longer needed. A storage id identifies a data directory, and node n
+ * has storage id n × 100.
+ */
 class ReconfigurationTest {
 
+    /** The change completes although no commands are proposed meanwhile. */
     @Test
     void a_dead_member_is_replaced_without_traffic() {
         Cluster cluster = cluster(8, 1, 2, 3);

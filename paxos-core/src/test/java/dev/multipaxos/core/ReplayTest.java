@@ -58,7 +58,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_retained_journal_tail_is_executed_after_an_older_snapshot() {
+    void chosen_slots_after_the_snapshot_are_executed_from_the_journal() {
         Replay replay = replay(7, 9);
         for (long slot = 6; slot <= 10; slot++) {
             replay.record(vote(slot, FIRST));

@@ -29,7 +29,7 @@ class ReplicaTest {
     }
 
     @Test
-    void taking_leadership_proposes_nothing_in_a_fresh_slot() {
+    void a_new_leader_with_an_empty_log_proposes_no_value() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();

@@ -22,7 +22,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests an acceptor that has lost a vote ({@code docs/internals/protocol.md} §12). */
+/**
+ * Tests an acceptor that has lost a vote ({@code docs/internals/protocol.md} §12). The slot of such a vote is called
+ * unknown. The acceptor still knows an upper bound on the ballot of the lost vote.
+ */
 class UnknownSlotsTest {
 
     private static final Ballot OLD = new Ballot(1, 1);
@@ -73,8 +76,9 @@ class UnknownSlotsTest {
         }
     }
 
+    /** Another member reports a vote whose ballot is as high as that of the lost vote. */
     @Test
-    void a_slot_is_recovered_from_a_vote_as_high_as_the_lost_one_and_is_then_no_longer_unknown() {
+    void an_unknown_slot_is_recovered_from_the_vote_of_another_member() {
         cluster.elect(1);
         cluster.settle();
         cluster.propose(1, "chosen");
@@ -109,6 +113,10 @@ class UnknownSlotsTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.choices);
     }
 
+    /**
+     * The promise of the member that lost the vote counts only if another promise reports the chosen value, or a vote
+     * with at least the ballot of the lost vote.
+     */
     @Test
     void a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value() {
         Configuration three = Configuration.majority(1, 2, 3);

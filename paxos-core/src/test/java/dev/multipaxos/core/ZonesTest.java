@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests quorums that count zones ({@code docs/internals/membership.md} §6): exhaustively for small clusters, and with
- * selected failures for a large cluster.
+ * Tests quorums that count zones, such as sites or racks, instead of members ({@code docs/internals/membership.md} §6):
+ * exhaustively for small clusters, and with selected failures for a large cluster.
  */
 class ZonesTest {
 
@@ -98,8 +98,8 @@ class ZonesTest {
     }
 
     /**
-     * Changes the members from {1, 2, 3} to {2, 3, 4}, with every possible assignment of zones. Each member gets its
-     * index once, and the indexes do not follow the order of the node ids.
+     * Changes the members from {1, 2, 3} to {2, 3, 4}, with every possible assignment of zones. A member keeps one
+     * index in both configurations, and the indexes do not follow the order of the node ids.
      */
     @Test
     void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_applies_to_the_slot() {

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies and opens backups whose files are corrupt, truncated, missing or forged. */
+/**
+ * Verifies and opens backups whose files are corrupt, truncated, missing or forged. A shortfall is a reason why a
+ * restore would be incomplete.
+ */
 class BackupFilesTest {
     private static final BackupKeys KEYS = new OneKey("2026", 7, false);
 

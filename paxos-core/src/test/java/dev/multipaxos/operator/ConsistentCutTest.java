@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the search for a consistent cut, which is a state that all groups of a backup had at one moment. In each round,
- * a quorum of each group confirms the end of its log. Only two equal rounds in a row prove a consistent cut.
+ * a quorum of each group confirms the end of its log. A cut is proven only if two rounds in a row report the same ends.
  */
 class ConsistentCutTest {
 

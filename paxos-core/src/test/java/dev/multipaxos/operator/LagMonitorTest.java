@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how lag and stalls of a continuous backup are reported. The test controls the clock. */
+/**
+ * Tests how lag and stalls of a continuous backup are reported. The cluster regularly confirms its last chosen slot to
+ * the backup. The test controls the clock.
+ */
 class LagMonitorTest implements FollowListener {
     private final List<String> events = new ArrayList<>();
     private FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");

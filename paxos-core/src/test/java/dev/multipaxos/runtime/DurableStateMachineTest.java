@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the crash recovery and replay of state machines that have their own store. */
+/** Tests the crash recovery and replay of state machines that have their own store (database). */
 class DurableStateMachineTest {
 
     private static final SessionRules RULES = new SessionRules(5_000, 64, 12, 1_000);

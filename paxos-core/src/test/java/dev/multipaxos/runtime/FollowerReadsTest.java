@@ -47,7 +47,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the read index messages that a follower sends. */
+/** Tests the read index messages that a follower sends. A token is the id of a read index request. */
 class FollowerReadsTest {
     private static final int LEADER = 2;
     private static final long FIRST_TOKEN = 1_000;

@@ -207,7 +207,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_lease_renewed_in_the_same_turn_as_a_read_serves_that_read() {
+    void a_lease_renewed_in_the_same_loop_iteration_as_a_read_serves_that_read() {
         nanos += 90;
         CompletableFuture<Integer> read = read();
         turn(new Input.Received(2, new Message.HeartbeatAck(driver.replica().ballot(), 0, 0, 100, 50)));

@@ -10,8 +10,12 @@ class PendingChangeLeadersTest {
 
     private final PendingChangeLeaders leaders = new PendingChangeLeaders(7);
 
+    /**
+     * The caller has asked two successive leaders for a membership change, and then cancels the change. It stops
+     * waiting once both leaders have reported that they will never propose the change.
+     */
     @Test
-    void a_cancelled_change_ends_as_soon_as_every_leader_has_dropped_it() {
+    void a_cancellation_is_complete_once_every_asked_leader_has_confirmed_it() {
         leaders.ask(1);
         leaders.ask(2);
         assertThat(leaders.isOver(false, 0)).isFalse();

@@ -16,7 +16,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the encodings of format 2 of the catalog, which must never change. {@link HostBytesTest} has format 1. */
+/**
+ * Tests the encodings of format 2 of the catalog (the list of all groups and their hosts). They must never change.
+ * {@link HostBytesTest} has format 1.
+ */
 class CatalogBytesTest {
 
     private static final HostEntry WITNESS = new HostEntry(2, 0x77, List.of(), 9, false, "z", HostEntry.Role.WITNESS);

@@ -26,6 +26,7 @@ class BatchSplitterTest {
         return pieces.pieces().get(0).commands();
     }
 
+    /** The commands of a received frame are split into pieces, each of which fits into one batch. */
     @Test
     void a_piece_shares_the_array_of_the_received_frame() throws WireException {
         Bytes frame = Commands.encode(List.of(command(1, 100), command(2, 100)));

@@ -198,7 +198,7 @@ class BatcherTest {
     }
 
     @Test
-    void local_calls_return_to_the_unsent_stage_when_leadership_is_lost() {
+    void local_calls_count_as_unsent_again_when_leadership_is_lost() {
         ProposeCall<Bytes> call = call();
         batcher.add(command(10), call);
         assertThat(call.stage()).isEqualTo(ProposeCall.Stage.IN_BATCHER);
@@ -366,6 +366,10 @@ class BatcherTest {
         return ((Value.Batch) executed.get(batch)).stampMillis();
     }
 
+    /**
+     * Log time is the time given by the batches' timestamps. A jump could make sessions expire, so the leader first
+     * refreshes every session with a keep-alive.
+     */
     @Test
     void log_time_jumps_forward_only_after_a_refresh_of_all_sessions_is_chosen() throws Exception {
         long begun = 1_700_000_000_000L;
@@ -389,8 +393,9 @@ class BatcherTest {
         assertThat(stamp(2)).isGreaterThan(stamp(1));
     }
 
+    /** The wall clock jumps from 1970 to the current date. The batch of keep-alives already carries the new time. */
     @Test
-    void the_batch_that_refreshes_all_sessions_adopts_a_clock_that_is_set_for_the_first_time() {
+    void a_clock_that_is_set_for_the_first_time_is_adopted_with_the_session_refresh() {
         long[] wall = {0};
         Batcher timed = new Batcher(
                 BATCH_BYTES,

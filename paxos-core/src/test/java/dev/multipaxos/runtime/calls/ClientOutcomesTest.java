@@ -30,8 +30,8 @@ class ClientOutcomesTest {
     }
 
     /**
-     * Simulates a lagging event loop. Unsent results must not pile up, and the client must not wait for a result that
-     * was dropped.
+     * Simulates a lagging event loop, so that results wait in the loop's mailbox (its input queue). Unsent results must
+     * not pile up, and the client must not wait for a result that was dropped.
      */
     @Test
     void a_client_is_disconnected_when_its_results_overflow_the_mailbox() {

@@ -104,7 +104,7 @@ class LeaderCallsTest {
     }
 
     @Test
-    void a_request_is_never_sent_to_a_leader_below_level_8() {
+    void a_request_is_never_sent_to_a_leader_below_feature_level_8() {
         upgraded.remove(2);
         calls.leaderChanged(2);
         CompletableFuture<String> call = call();
@@ -141,7 +141,7 @@ class LeaderCallsTest {
     }
 
     @Test
-    void the_requests_of_members_count_against_the_budget_until_they_are_abandoned() {
+    void the_requests_of_members_count_against_the_pending_request_limit_until_they_expire() {
         requests.onRequest(2, new ServiceRequest(7, PAYLOAD), nowNanos);
         requests.onRequest(3, new ServiceRequest(8, PAYLOAD), nowNanos);
         assertThat(sent).containsExactly(new ServiceResponse(8, Status.OVERLOADED, Bytes.EMPTY));

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests local commands over hundreds of failures. Their retry delays, the session window and the request budgets must
- * stay correct.
+ * Tests local commands over hundreds of failures. Their retry delays must stay correct, and so must the counts behind
+ * two kinds of limit: the window of a session's pending sequence numbers, and the budgets for pending and forwarded
+ * requests.
  */
 class ProposalRetryTest implements PendingProposals.Target {
 

@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that an outage does not make sessions expire. After an outage, the leader renews the sessions with keep-alives
- * before it lets log time catch up. The test runs a single leader with the real batcher and session table, and controls
- * the clocks, the disk and the apply thread.
+ * before it lets log time (the time given by the batches' timestamps) catch up with the wall clock. The test runs a
+ * single leader with the real batcher and session table, and controls the clocks, the disk and the apply thread.
  */
 class SessionGraceTest {
     private static final int IDS_PER_BATCH = 10;

@@ -12,7 +12,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests how node 1 compares its digests with those of the other members. */
+/**
+ * Tests how node 1 compares its digests with those of the other members. A digest summarizes a member's results for one
+ * interval of the log.
+ */
 class DivergenceDetectorTest {
 
     private static final long PROGRAM = 17;
@@ -90,8 +93,9 @@ class DivergenceDetectorTest {
         assertThat(reports).isEmpty();
     }
 
+    /** The member has restored a snapshot, and its digest has not matched the majority's since then. */
     @Test
-    void divergence_after_a_restore_is_reported_but_does_not_stop_a_member_that_has_not_yet_agreed_again() {
+    void divergence_right_after_a_restore_is_reported_but_does_not_stop_the_member() {
         agree();
         divergenceDetector.restored();
         own(20, 6);
@@ -166,6 +170,10 @@ class DivergenceDetectorTest {
         assertThat(reports).isEmpty();
     }
 
+    /**
+     * Covers two cases: the member has never agreed with the majority since it started, or it is unknown whether the
+     * members run the same classes.
+     */
     @Test
     void a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
         own(10, 6);

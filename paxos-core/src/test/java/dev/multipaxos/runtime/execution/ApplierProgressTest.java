@@ -182,8 +182,9 @@ class ApplierProgressTest {
         assertThat(looked).containsExactly(0L, 1L);
     }
 
+    /** A witness has no state machine, so it needs a peer's snapshot even for slots that it has already executed. */
     @Test
-    void a_witness_keeps_a_snapshot_of_already_executed_slots_only_once() throws IOException {
+    void a_witness_keeps_a_peer_snapshot_but_ignores_a_duplicate() throws IOException {
         SnapshotStore.Id id = snapshot(3);
         execute(1, 3);
         work();

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the state of an execution after a restore, and whether the snapshot is then promoted (marked as verified) or
- * discarded.
+ * Tests a replica's state after it has restored a snapshot, and whether the snapshot is then promoted (marked as
+ * verified) or discarded.
  */
 class RestoredStateTest {
     private static final long SLOT = 10;

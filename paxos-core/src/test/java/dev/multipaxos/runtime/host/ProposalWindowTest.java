@@ -8,8 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the window that limits how many groups of a host have a new slot in flight. Each such group holds a place in
- * the window.
+ * Tests the window that limits how many groups of a host (a process that runs many groups) have a new slot in flight.
+ * Each such group holds a place in the window.
  */
 class ProposalWindowTest {
     private static final int PLACES = 32;
@@ -45,7 +45,7 @@ class ProposalWindowTest {
     }
 
     @Test
-    void slow_slots_enlarge_the_window_only_if_the_loop_is_idle() {
+    void slowly_chosen_slots_enlarge_the_window_only_if_the_event_loop_is_idle() {
         request(100 * PLACES);
         window.onChosen(T / 4);
 

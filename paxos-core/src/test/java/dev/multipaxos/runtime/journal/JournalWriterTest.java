@@ -35,6 +35,7 @@ class JournalWriterTest {
         writer.sync();
     }
 
+    /** Records that belong to no slot, such as the promise, must survive the trim, so new copies are written. */
     @Test
     void journal_metadata_is_appended_again_after_the_durable_end_before_a_trim() throws StorageException {
         append(new Record.Promised(new Ballot(3, 1)));
@@ -80,6 +81,10 @@ class JournalWriterTest {
         assertThat(journal.trims).containsExactly("up to 5, rewritten after 1 of 2, kept 0");
     }
 
+    /**
+     * The required feature levels are stored together with any refusal, which bars this data directory from the
+     * cluster.
+     */
     @Test
     void raising_the_required_levels_does_not_erase_a_stored_refusal() throws Exception {
         StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");

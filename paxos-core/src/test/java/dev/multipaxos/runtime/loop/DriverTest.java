@@ -69,7 +69,7 @@ class DriverTest {
     }
 
     @Test
-    void a_turn_requests_one_fsync_and_then_sends_all_votes_in_one_message() {
+    void a_loop_iteration_requests_one_fsync_and_then_sends_all_votes_in_one_message() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.accept(2);
@@ -127,8 +127,12 @@ class DriverTest {
                 .containsExactly(true, false);
     }
 
+    /**
+     * A message's ticket is the number of journal records that must be durable before the message is sent. The saved
+     * state counts tickets from the last durable record.
+     */
     @Test
-    void held_messages_can_be_restored_with_tickets_relative_to_the_last_durable_record() {
+    void messages_that_wait_for_an_fsync_can_be_restored_into_another_driver() {
         Follower first = new Follower();
         first.accept(1);
         first.driver.endTurn();
@@ -153,7 +157,7 @@ class DriverTest {
     }
 
     @Test
-    void the_network_is_flushed_before_the_fsync_and_again_at_the_end_of_the_turn_that_sends_a_vote() {
+    void the_network_is_flushed_before_the_fsync_and_again_after_the_vote_is_sent() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.driver.endTurn();
@@ -164,7 +168,7 @@ class DriverTest {
     }
 
     @Test
-    void a_leader_whose_own_vote_completes_the_quorum_announces_the_chosen_slot_in_the_same_turn() {
+    void a_leader_whose_own_vote_completes_the_quorum_announces_the_chosen_slot_in_the_same_iteration() {
         Follower ports = new Follower();
         Replica replica = new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY);
         Driver leader = new Driver(replica, ports, ports, ports);

@@ -23,8 +23,11 @@ class LeaseClockTest {
         }
     };
 
+    /**
+     * The journal records no lease duration. That does not prove a first start, because the record may have been lost.
+     */
     @Test
-    void the_first_start_also_waits_because_corruption_may_have_hidden_an_earlier_run() {
+    void a_node_waits_for_earlier_leases_even_at_its_first_start() {
         LeaseClock clock = new LeaseClock(STILL, 400, 0);
         assertThat(clock.awaited()).isEqualTo(400);
         assertThat(clock.toNote(399)).isNull();

@@ -13,7 +13,11 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests a leader's log clock with the real session table and manual clocks. Slots are executed immediately. */
+/**
+ * Tests a leader's log clock, which gives each batch its timestamp and so determines log time. Before log time jumps
+ * forward, the leader refreshes all sessions with keep-alives, so that none expires. The tests run with the real
+ * session table and manual clocks. Slots are executed immediately.
+ */
 class LogClockTest {
 
     private static final int BATCH_BYTES = 64 << 10;
@@ -312,6 +316,10 @@ class LogClockTest {
         }
     }
 
+    /**
+     * Another leader's timestamps are 30 s behind this node's clock. The node follows them only after it has seen no
+     * recent timestamp for five seconds.
+     */
     @Test
     void old_timestamps_are_trusted_only_after_five_seconds_without_a_recent_one() {
         run(60_000);

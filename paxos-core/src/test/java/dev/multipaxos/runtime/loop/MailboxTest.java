@@ -153,7 +153,7 @@ class MailboxTest {
     }
 
     @Test
-    void a_poke_wakes_the_loop_without_an_event() {
+    void poke_wakes_the_loop_without_adding_an_event() {
         mailbox.poke();
         mailbox.await(60_000_000_000L);
         assertThat(mailbox.drain()).isEmpty();

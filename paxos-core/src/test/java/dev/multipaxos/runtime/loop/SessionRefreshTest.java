@@ -13,8 +13,8 @@ class SessionRefreshTest {
     private final SessionRefresh sessionRefresh = new SessionRefresh(() -> 500, () -> {});
 
     /**
-     * A refresh batch keeps sessions alive. A batch that is marked as complete may carry any timestamp, so a session
-     * would expire if it were missing from such a batch.
+     * A refresh batch holds one keep-alive per session. If the batch counts as complete, its timestamp may jump ahead
+     * by any amount. A session that was missing from such a batch would therefore expire.
      */
     @Test
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {

@@ -26,7 +26,11 @@ class BootstrapBarrierTest {
 
     private final List<Integer> asked = new ArrayList<>();
 
-    /** Creates the bootstrap barrier of node 1 in a cluster with the given number of initial members. */
+    /**
+     * Creates the bootstrap barrier of node 1 in a cluster with the given number of initial members. The barrier keeps
+     * the node from voting until its storage is confirmed, which means that enough of the other initial members have
+     * recorded the id of its data directory.
+     */
     private BootstrapBarrier wait(int founders, boolean confirmed) {
         List<Founder> members = IntStream.rangeClosed(1, founders)
                 .mapToObj(node -> new Founder(node, "host:" + node))

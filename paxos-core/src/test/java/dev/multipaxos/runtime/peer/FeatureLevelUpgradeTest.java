@@ -182,6 +182,7 @@ class FeatureLevelUpgradeTest {
                 .isNull();
     }
 
+    /** Headroom is the amount by which the frame size limit exceeds the value size limit. */
     @Test
     void identical_limits_on_all_members_need_no_frame_headroom() {
         FeatureLevels tight = new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20);

@@ -239,7 +239,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_replacement_that_dials_itself_is_not_called_a_duplicate() {
+    void a_node_that_reaches_itself_at_the_replaced_members_address_is_not_reported_as_a_duplicate() {
         assertRefused(
                 judge(0, identity(1, FOUNDING, 0xa1).hello(3, 0, 0, 0)),
                 "node 1 reached itself at the address of node 3",

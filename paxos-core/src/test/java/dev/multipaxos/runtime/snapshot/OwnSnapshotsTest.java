@@ -274,9 +274,12 @@ class OwnSnapshotsTest {
         assertThat(node.taken).containsExactly(6L, 7L);
     }
 
-    /** The verification period is the time for which a new snapshot stays unverified, so that the log is kept. */
+    /**
+     * A new snapshot is unverified (not yet known to be restorable) for a verification period, during which the log is
+     * kept. Here the journal is first trimmed because the state machine's own store covers the slots.
+     */
     @Test
-    void trims_covered_by_a_durable_store_do_not_shorten_the_verification_period() throws Exception {
+    void earlier_trims_do_not_shorten_the_verification_period_of_a_snapshot() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new JournalMetadata(), new Stored());
         node.executeUpTo(5);
         for (int i = 0; i < 10; i++) {

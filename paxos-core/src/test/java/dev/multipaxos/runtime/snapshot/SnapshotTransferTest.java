@@ -313,7 +313,10 @@ class SnapshotTransferTest {
         assertThat(installed()).containsExactly(next);
     }
 
-    /** While a member fetches slots that its disk has lost, it also reads later slots of the log. */
+    /**
+     * The receiver reads slots after the snapshot, but then asks for slot 9 again. That happens while a member fetches
+     * slots that its disk has lost.
+     */
     @Test
     void a_deleted_snapshot_is_not_offered_again_to_its_earlier_receiver() {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));

@@ -38,7 +38,9 @@ class SnapshotVerificationTest {
         assertThat(node.trimmedUpTo()).isEqualTo(20);
     }
 
-    /** The second snapshot is promoted at once, although the node has never restored a snapshot. */
+    /**
+     * Only the first snapshot waits. The second is promoted at once, although the node has never restored a snapshot.
+     */
     @Test
     void the_first_snapshot_of_a_new_node_stays_unverified_for_the_long_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -152,8 +154,9 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Ends the verification after the log has been trimmed up to slot 3. The snapshot of slot 3 was originally ten
-     * bytes long; the parameter {@code bytes} is its new length. Returns the slot of the snapshot that is then in use.
+     * Ends the verification of a partly read snapshot of slot 5, after the log has been trimmed up to slot 3. Returns
+     * the slot of the snapshot that is then in use. The previous snapshot, of slot 3, is intact only if its length
+     * {@code bytes} is the original ten.
      */
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);

@@ -52,8 +52,8 @@ import java.util.function.Consumer;
 final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     /**
-     * A snapshot is due after 1,000 bytes of journal. The snapshot stays unverified while the journal grows by another
-     * 1,500 bytes, or by 5,500 bytes if no snapshot has been restored yet.
+     * A snapshot is due after 1,000 bytes of journal. The snapshot stays unverified (not yet known to be restorable)
+     * while the journal grows by another 1,500 bytes, or by 5,500 bytes if no snapshot has been restored yet.
      */
     static final Retention RETENTION = Retention.defaults()
             .withSnapshotEveryBytes(1_000)

@@ -52,6 +52,7 @@ class DiscoveryRulesTest {
                 "");
     }
 
+    /** The node takes the id of an initial member only if no earlier data directory with that id can have voted. */
     @ParameterizedTest
     @CsvSource({
         "empty, empty, Bootstrap",

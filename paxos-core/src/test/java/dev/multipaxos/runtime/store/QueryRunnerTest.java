@@ -35,6 +35,7 @@ class QueryRunnerTest {
         }
     }
 
+    /** A view is an immutable image of the state, on which a query runs. Here the leader's lease has expired. */
     @Test
     void a_view_that_was_opened_without_the_lease_is_not_read() {
         holdsLease = false;

@@ -41,7 +41,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the catalog, which lists all groups and places their replicas on hosts. The tests cover format 2, which adds
- * zones, witnesses and resizing, and the upgrade to that format.
+ * zones, witnesses and resizing, and the upgrade to that format. A witness host votes but runs no state machines,
+ * whereas a full host runs them.
  */
 class CatalogMachineTest {
 
@@ -130,8 +131,12 @@ class CatalogMachineTest {
         assertThat(apply(new Resize("g", 2, heard)).passing()).isTrue();
     }
 
+    /**
+     * Format 1 did not store the wanted number of replicas. A small group grows only if it may be small because there
+     * were too few hosts.
+     */
     @Test
-    void after_the_upgrade_only_the_small_groups_that_may_have_lacked_hosts_grow() {
+    void after_the_upgrade_a_small_group_grows_only_if_it_may_have_lacked_hosts() {
         join("");
         create("early");
         done(new Create("t", "single", 1, heard));
@@ -199,8 +204,9 @@ class CatalogMachineTest {
         assertThat(problems()).isEmpty();
     }
 
+    /** Cancelling the resize then restores the former number of replicas. */
     @Test
-    void a_shrinking_group_keeps_its_reachable_and_preferred_hosts_and_a_cancellation_restores_the_number() {
+    void a_shrinking_group_keeps_its_reachable_and_preferred_hosts() {
         bootstrap("", "", "", "", "");
         done(new Create("t", "g", 5, heard));
         done(new Prefer("g", 5));
@@ -215,6 +221,7 @@ class CatalogMachineTest {
         assertThat(done(new Cancel("g"))).as("nothing is left to cancel").isZero();
     }
 
+    /** The group is removed while it grows from one host to three. Its first host alone may still be a quorum. */
     @Test
     void the_name_of_a_growing_group_stays_reserved_while_its_former_hosts_may_serve() {
         bootstrap("", "", "");
@@ -229,6 +236,7 @@ class CatalogMachineTest {
         assertThat(catalog.group("g")).isNull();
     }
 
+    /** A resize to one replica was cancelled, but the group's log may already have carried it out. */
     @Test
     void the_name_of_a_group_stays_reserved_while_a_smaller_configuration_may_be_in_effect() {
         bootstrap("", "", "");

@@ -16,8 +16,9 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that a catalog of format 1 behaves exactly as in the versions that knew no other format. During a rolling
- * upgrade, those versions execute the same log and compare its results with this version's.
+ * Checks that a catalog (the list of all groups and their hosts) of format 1 behaves exactly as in the versions that
+ * knew no other format. During a rolling upgrade, those versions execute the same log and compare its results with this
+ * version's.
  */
 class FirstFormatTest {
 

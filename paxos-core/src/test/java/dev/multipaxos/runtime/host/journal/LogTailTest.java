@@ -44,7 +44,7 @@ class LogTailTest {
     }
 
     @Test
-    void reading_frees_the_budget() {
+    void reading_a_slot_frees_its_memory_for_later_slots() {
         assertThat(add(11, "x".repeat(800))).isTrue();
         assertThat(take(11, 11)).hasSize(1);
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests the verdicts about the groups of host 1, which reaches hosts 2, 3 and 4, but not host 5. */
+/** Tests how host 1 judges the health of its groups. It reaches hosts 2, 3 and 4, but not host 5. */
 class GroupSurveyTest {
 
     /** Describes a group that has been idle for a day. */
@@ -113,7 +113,7 @@ class GroupSurveyTest {
     }
 
     @Test
-    void opening_groups_make_the_host_unready_only_after_a_restart_and_only_for_a_minute() {
+    void groups_that_are_still_opening_make_the_host_unready_only_for_a_minute_after_a_restart() {
         Consumer<Group> opening = group -> group.state = State.OPENING;
         Consumer<Group> recent = opening.andThen(group -> group.age = 59);
 
