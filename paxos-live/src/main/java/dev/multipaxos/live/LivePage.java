@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
  * member's log with their votes, and elections as they happen. The page is read-only and does not show the content of
- * commands. While no browser has the page open, the only cost to the node is a counter. For
- * {@linkplain PaxosHost hosts}, the page shows each host with its health, and the groups.
+ * commands. While no browser has the page open, the only cost to the node is a counter. For {@linkplain PaxosHost
+ * hosts}, the page shows each host with its health, and the groups.
  *
  * <p>The page of a node or a host also answers probes. {@code /live} and {@code /ready} respond with status 200 or 503,
  * according to {@link NodeHealth#isLive} and {@link NodeHealth#isReady}. {@code /health} responds with the problems as
@@ -101,8 +101,8 @@ public final class LivePage implements AutoCloseable {
     private PageServer.@Nullable Reply find(PageServer.Request request) {
         return switch (request.path()) {
             case "/" -> new PageServer.Reply(200, "text/html", member instanceof HostView ? hostsPage : nodesPage);
-            // A page in a process without a node or host learns only from the reports that the members are hosts. The
-            // browser then loads this path.
+            // A page in a process without a node or host does not know in advance whether the members are hosts. If
+            // their reports show that they are, the browser loads this path.
             case "/hosts" -> new PageServer.Reply(200, "text/html", hostsPage);
             case "/cluster" -> json(cluster(GroupQuery.of(request)));
             default -> member == null ? null : findOwn(member, request);

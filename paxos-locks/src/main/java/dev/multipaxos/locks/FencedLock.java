@@ -54,7 +54,7 @@ public final class FencedLock implements AutoCloseable {
 
     /**
      * {@return whether the lock is still held} The result becomes false before another caller can acquire the lock, and
-     * then stays false. Each call reads the monotonic clock, so this also holds after a process pause.
+     * then stays false. Each call reads the monotonic clock, so the result is correct even right after a process pause.
      */
     public boolean isHeld() {
         synchronized (monitor) {

@@ -18,11 +18,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Sends lock requests through a local or remote handle. Commands and queries report all failures in their futures. */
+/**
+ * Sends lock requests to a group, through a local or remote {@code GroupHandle}. Commands and queries report all
+ * failures in their futures.
+ */
 final class LockChannel<C, R> {
     /**
-     * The context for a query that a local watch runs. Such a watch provides no position in the log, and lock queries
-     * need none.
+     * A placeholder context for the query that a watch on a local replica runs. Such a watch provides no position in
+     * the log, and lock queries need none.
      */
     private record NoPosition(long slot, Instant logTime) implements StateMachine.Context {}
 

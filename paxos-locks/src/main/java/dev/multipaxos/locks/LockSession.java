@@ -29,8 +29,8 @@ final class LockSession {
     }
 
     /**
-     * {@return how long a holder trusts a renewal} This is three quarters of the timeout. The last quarter allows for
-     * clock drift, and gives the application time to stop its work.
+     * {@return for how long after a renewal the holder may assume that it still holds the lock} This is three quarters
+     * of the timeout. The last quarter allows for clock drift, and gives the application time to stop its work.
      */
     long leaseNanos() {
         return timeout.toNanos() / 4 * 3;

@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
  * Acquires locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
  * fair and not reentrant. A lock's name has 1 to 255 bytes of UTF-8. See {@code docs/guide/locks.md}.
  *
- * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the handle. They throw
- * {@link IllegalStateException} if this instance is closed, and {@link PaxosException} if a retry cannot help.
+ * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the {@link GroupHandle}
+ * that this instance uses. Those methods throw {@link IllegalStateException} if this instance is closed, and {@link
+ * PaxosException} if a retry cannot help.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
 public final class Locks implements AutoCloseable {
@@ -95,7 +96,8 @@ public final class Locks implements AutoCloseable {
      * Waits for a lock for a limited time.
      *
      * @param name the lock's name
-     * @param timeout a positive limit, which includes the requests to the cluster and the startup delay
+     * @param timeout a positive limit, which includes the requests to the cluster and the {@linkplain
+     *     Builder#startupDelay startup delay}
      * @return the lock, or empty if the time has passed; the caller then leaves the queue
      * @throws InterruptedException if the thread is interrupted; the caller leaves the queue
      */
@@ -273,9 +275,9 @@ public final class Locks implements AutoCloseable {
         }
 
         /**
-         * Sets how long a holder or waiter keeps its place after its last renewal, and so how long a crashed caller
-         * blocks the others. A holder considers its lock lost after three quarters of this time without a confirmed
-         * renewal. Each holder and waiter sends eight commands per timeout.
+         * Sets how long a holder or waiter keeps its place in a lock's queue after its last renewal. A crashed caller
+         * blocks the others for this long. A holder considers its lock lost after three quarters of this time without a
+         * confirmed renewal. Each holder and waiter sends eight commands per timeout.
          *
          * @param sessionTimeout from 2 s to 10 minutes; 10 s by default
          * @return this builder

@@ -67,7 +67,7 @@ class LockStateMachineTest {
     }
 
     @Test
-    void ages_are_never_too_high_and_at_most_100_ms_too_low() {
+    void the_measured_age_of_a_renewal_is_never_too_high_and_at_most_100_ms_too_low() {
         VersionAges ages = new VersionAges(nanos::get);
         SplittableRandom random = new SplittableRandom(1);
         long[] times = new long[30_000];
@@ -94,7 +94,7 @@ class LockStateMachineTest {
     }
 
     @Test
-    void samples_find_every_lock_and_released_locks_leave_no_records() throws IOException {
+    void sample_queries_find_every_lock_and_released_locks_leave_no_records() throws IOException {
         List.of("a", "b", "c").forEach(name -> apply(Kind.JOIN, name, 1, 2_000));
         apply(Kind.RELEASE, "a", 1, 0);
         assertThat(List.of(query(Kind.SAMPLE, 0).name(), query(Kind.SAMPLE, -1).name()))
@@ -166,7 +166,8 @@ class LockStateMachineTest {
 
             @Override
             public byte[] command(SplittableRandom random) {
-                // After a RAISE to this base, versions are predictable enough that some EXPIRE commands match.
+                // An EXPIRE command takes effect only if its number is the claim's version. A RAISE command moves the
+                // versions close to 2^60, so that some of the random numbers below match.
                 Kind kind = List.of(Kind.values()).get(random.nextInt(6));
                 long number = kind == Kind.JOIN ? 2_000 : (1L << 60) + random.nextInt(12);
                 return request(kind, "lock" + random.nextInt(3), random.nextInt(3), number);

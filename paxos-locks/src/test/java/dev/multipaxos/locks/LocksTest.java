@@ -271,7 +271,7 @@ class LocksTest {
     }
 
     @Test
-    void unknown_outcomes_leave_no_claim() throws Exception {
+    void commands_with_unknown_outcomes_leave_no_entry_in_the_queue() throws Exception {
         node();
         FaultyHandle handle = faulty();
         AtomicInteger joins = new AtomicInteger();
