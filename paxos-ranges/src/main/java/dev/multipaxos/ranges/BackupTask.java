@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 final class BackupTask implements AutoCloseable {
 
     /**
-     * How many ranges are read at once. Their chunks alternate in the file, so a restore also writes to several ranges
-     * at once.
+     * How many ranges are read at once. Each read yields a chunk of keys. The chunks of these ranges alternate in the
+     * file, so a restore also writes to several ranges at once.
      */
     private static final int PARALLEL_RANGES = 4;
 

@@ -87,8 +87,8 @@ final class Chrony implements IntervalClock {
         }
 
         /**
-         * {@return the worst-case error of a clock that has been stepped by the given amount} The result covers both
-         * cases: that this leap second caused the step, and that it did not.
+         * {@return the worst-case error of a clock that has been stepped by the given amount} The result is valid
+         * whether or not this leap second caused the step.
          */
         Duration error(Duration stepped) {
             return Collections.max(

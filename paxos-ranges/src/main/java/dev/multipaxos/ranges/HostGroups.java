@@ -47,8 +47,9 @@ final class HostGroups implements Groups, AutoCloseable {
     }
 
     /**
-     * Creates a caller. A clock without an error bound is ignored, because it is no better than the hosts' clock. A
-     * clock with an error bound is read periodically, so that the interval that it reports stays narrow.
+     * Creates a {@link Caller} that uses the given clock. A clock without an error bound is ignored, because it is no
+     * better than the hosts' clock. A clock with an error bound is read periodically, so that the interval that it
+     * reports stays narrow.
      */
     Caller caller(IntervalClock clock, Duration deadline) {
         if (clock.isBounded()) {

@@ -135,8 +135,8 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets the server's clock. Clients also get the time from this clock. The default is {@link
-         * IntervalClock#hybrid}. Views get the additional guarantee of a bounded clock only after all servers have a
-         * bounded clock.
+         * IntervalClock#hybrid}. A clock with a guaranteed error bound makes views (snapshot reads) include all earlier
+         * results, but only once all servers have such a clock.
          *
          * @param clock the clock
          * @return this
@@ -172,8 +172,8 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only if their
-         * combined size is below a quarter of this value. A larger size means fewer ranges, but each snapshot or split
-         * then causes a longer delay in its range.
+         * combined size is below a quarter of this value. A larger size means fewer ranges, but a snapshot or split
+         * then delays the requests of its range for longer.
          *
          * @param bytes the size, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this

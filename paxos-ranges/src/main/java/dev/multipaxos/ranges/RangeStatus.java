@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The status of a range, as reported by its leader, or by another replica if the range has no leader. Later versions
- * may add components to this record.
+ * The status of a range (a group that stores a span of keys), as reported by its leader, or by another replica if the
+ * range has no leader. Later versions may add components to this record.
  *
  * @param range the range number, which is never reused
  * @param start the lowest key, in the human-readable form {@code table/key}. A key that is not text is shown in hex.
@@ -22,8 +22,8 @@ import java.util.Objects;
  *     minute
  * @param calls the number of reads and commits since the range was opened on the leader's host
  * @param held the number of transactions that have locked keys in the range, capped at 1,024
- * @param decided the number of commits that this range has coordinated and that other ranges have yet to finish, capped
- *     at 1,024
+ * @param decided the number of two-phase commits that this range has coordinated and that other ranges have yet to
+ *     finish, capped at 1,024
  * @param transferring whether the range is splitting or merging
  */
 public record RangeStatus(

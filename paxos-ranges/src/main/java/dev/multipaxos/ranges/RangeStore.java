@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A sorted key-value store that keeps all ranges of one server on disk. Applications use {@code RocksRangeStore} from
- * {@code paxos-rocksdb}, and need not implement this interface. The store needs no write-ahead log, because the host's
- * journal has every command that the store has not flushed.
+ * {@code paxos-rocksdb}, and need not implement this interface. The store needs no write-ahead log, because the
+ * server's own write-ahead log has every command that the store has not flushed.
  */
 @FunctionalInterface
 public interface RangeStore {

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
  * PaxosException#mayHaveBeenApplied} returns true; if it returns true, the transaction takes effect either completely
- * or not at all. Within a transaction, this client throws {@link IllegalStateException} if a read or write bypasses the
- * transaction.
+ * or not at all. Inside a transaction's function, reads and writes must go through the {@link Transaction}. Otherwise
+ * this client throws {@link IllegalStateException}.
  */
 public final class Ranges implements AutoCloseable {
 
@@ -373,8 +373,8 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Sets the timeout for one request, which is also how long a transaction or read keeps retrying. The default is
-         * 10 s. If the timeout is below 3 s, a call may fail because a crashed client's transaction still locks the
-         * keys.
+         * 10 s. With a timeout below 3 s, a call may give up before the locks of a crashed client's transaction have
+         * expired.
          *
          * @param deadline the timeout; positive
          * @return this

@@ -39,7 +39,8 @@ final class RestoreTask {
     private static final int PARALLEL_SPLITS = 16;
 
     /**
-     * A boundary that came from an automatic split is restored only if the range below it gets this much data or more.
+     * The backup lists the boundaries between its ranges. A boundary that came from an automatic split is restored only
+     * if the range below it would hold at least this much data.
      */
     private static final long RANGE_BYTES_MIN = 1 << 20;
 

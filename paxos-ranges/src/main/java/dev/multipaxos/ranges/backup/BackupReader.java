@@ -26,7 +26,8 @@ public final class BackupReader implements Closeable {
     /**
      * The description of a complete backup.
      *
-     * @param sectionBytes the stored size of each section's chunks
+     * @param sectionBytes the stored size of each section's chunks. A section holds the keys of one range of the
+     *     backed-up cluster
      */
     public record Contents(Header header, List<Section> sections, List<Long> sectionBytes, Trailer totals) {}
 

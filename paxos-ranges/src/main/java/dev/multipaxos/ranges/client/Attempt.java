@@ -145,8 +145,8 @@ public final class Attempt implements Source {
     }
 
     /**
-     * Reads are checked for conflicts at commit time, so the first attempt reads from the leader without waiting for a
-     * quorum to confirm the read.
+     * The first attempt reads from the leader without waiting for a quorum to confirm the read. A stale result is
+     * harmless, because the commit checks the reads for conflicts.
      */
     private CompletableFuture<Page> fetch(Span keys, int limit) {
         Groups.Reach reach = isFirst ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
@@ -227,10 +227,11 @@ public final class Attempt implements Source {
     }
 
     /**
-     * {@return the operations to commit} Normally the ranges evaluate the updates. In two cases, this client reads
-     * their keys and evaluates them itself. The first is that some host does not support format 2 of the requests,
-     * which added updates. The second is a read-only transaction, because different ranges would run its checks at
-     * different moments. In both cases, the future fails with {@link CheckFailedException} if an update fails.
+     * {@return the operations to commit} Normally the ranges evaluate the updates. In two cases, this client reads the
+     * keys and evaluates the updates itself. The first case is that some host does not support format 2 of the
+     * requests, which added updates. The second case is a read-only transaction, whose checks must all see one moment;
+     * different ranges would run them at different moments. In both cases, the future fails with {@link
+     * CheckFailedException} if an update fails.
      */
     CompletableFuture<Operations> operations() {
         Operations all = copy();
@@ -280,7 +281,10 @@ public final class Attempt implements Source {
         throw new IllegalStateException("a range has rejected a valid update of " + Span.show(found.getKey()));
     }
 
-    /** Invalidates the changed keys in their caches, and also the keys that were read if they may be stale. */
+    /**
+     * Invalidates the cached values of the keys that this attempt has changed. If the values that it has read may be
+     * stale, those are invalidated too.
+     */
     void forgetCached(boolean isCommitted) {
         List<Cached> stale;
         synchronized (this) {

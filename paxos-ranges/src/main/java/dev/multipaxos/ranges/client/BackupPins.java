@@ -52,7 +52,10 @@ public final class BackupPins {
     private final long id;
     private final Map<Integer, Long> overwrittenBytes = new ConcurrentHashMap<>();
 
-    /** 0 until the timestamp is chosen. Until then, each range is pinned at its own clock. */
+    /**
+     * 0 until the timestamp is chosen. Until then, each pin uses the current value of its range's clock, from which the
+     * range assigns timestamps.
+     */
     private volatile long timestamp;
 
     // These fields are guarded by this object's lock.
@@ -110,8 +113,8 @@ public final class BackupPins {
     }
 
     /**
-     * Pins every range. If a merge has meanwhile removed one, this method starts again, because the neighbour that took
-     * over the keys has also taken over the removed range's clock value.
+     * Pins every range. If a merge has meanwhile removed a range, this method starts again. The neighbour that took
+     * over the keys has also taken over the removed range's clock value, so the neighbour must report its clock again.
      */
     private CompletableFuture<List<Route>> pinAll(RetryBackoff backoff) {
         return admin.routes()
@@ -157,7 +160,7 @@ public final class BackupPins {
                 }));
     }
 
-    /** Records that the backup has all keys of one of the routes that {@link #acquire} returned. */
+    /** Records that the backup has read all keys of one of the spans that {@link #acquire} returned. */
     public synchronized void onRead(Route route) {
         unread.remove(route.getKeys().getStart());
     }

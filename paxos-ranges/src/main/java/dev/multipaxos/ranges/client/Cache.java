@@ -29,8 +29,8 @@ public final class Cache {
         final SharedCall<Void> asking = new SharedCall<>();
 
         /**
-         * The values reflect every change acknowledged before this time, and every change whose timestamp is at or
-         * below {@code since}.
+         * The cached values reflect every change acknowledged before this time, and every change whose timestamp is at
+         * or below {@code since}.
          */
         long confirmedNanos;
 
@@ -40,7 +40,7 @@ public final class Cache {
         /** The number of invalidations. A value whose read overlapped an invalidation may be stale. */
         long drops;
 
-        /** Entries of any other generation are invalid. */
+        /** A cached entry is valid only if it has this generation number. */
         long generation;
     }
 

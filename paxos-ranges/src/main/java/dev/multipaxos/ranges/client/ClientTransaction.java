@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction across all its attempts. No keys are locked before {@link #commit}, unless earlier attempts have lost
- * conflicts. Only one asynchronous step at a time may use an instance.
+ * A transaction across all its attempts. No keys are locked before {@link #commit}. However, if earlier attempts have
+ * lost conflicts, the keys may be reserved, which gives this transaction priority on them. Only one asynchronous step
+ * at a time may use an instance.
  */
 public final class ClientTransaction {
 
@@ -114,8 +115,8 @@ public final class ClientTransaction {
     }
 
     private CompletableFuture<Void> acknowledge(long committedAt) {
-        // Release the reserved keys now, so that other transactions are not blocked while this one waits for its
-        // timestamp to pass.
+        // Release the reserved keys now. This transaction may still have to wait until its timestamp is certainly in
+        // the past, and must not block others meanwhile.
         end();
         timestamp = committedAt;
         long newest = Math.max(committedAt, newestRead);

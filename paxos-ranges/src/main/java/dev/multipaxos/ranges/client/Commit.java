@@ -82,8 +82,9 @@ final class Commit {
         if (lowestWritten == null) {
             return check();
         }
-        // The range of the lowest written key is the coordinator. The rule is fixed because, if competing transactions
-        // chose different coordinators, each would hold keys that the other needs.
+        // The coordinator, the range that records the decision, is the range of the lowest written key. All
+        // transactions follow this rule. If competing transactions chose different coordinators, each would hold keys
+        // that the other needs.
         int coordinator = lowestWritten.range();
         Part own = requireNonNull(parts.get(coordinator)).build();
         return caller.stamp()
@@ -194,10 +195,10 @@ final class Commit {
     }
 
     /**
-     * Proposes the decision. The command carries the highest clock value that the client has seen, which is at least as
-     * high as every prepare timestamp (R3). If the response is lost, the client does not query the outcome. The
-     * coordinator forgets a commit once all ranges have finished that commit, so a query could not distinguish it from
-     * an abort (R6).
+     * Proposes the decision to commit. The command carries the highest range clock value that the client has seen. That
+     * value is at least as high as the timestamp at which each range prepared the transaction (R3). If the response is
+     * lost, the client does not query the outcome. The coordinator forgets a commit once all ranges have finished that
+     * commit, so a query could not distinguish a finished commit from an abort (R6).
      */
     private CompletableFuture<Outcome> decide(int coordinator, Decide decide, long time, List<Outcome> prepared) {
         return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))
@@ -240,7 +241,7 @@ final class Commit {
         return caller.propose(range, command).thenApply(answer -> outcome(range, answer));
     }
 
-    /** {@return the longest pause that a range has requested} */
+    /** {@return the longest pause that a range has requested in order to slow down its writers} */
     long pauseNanos() {
         return pauseNanos.get();
     }
@@ -260,8 +261,8 @@ final class Commit {
     }
 
     /**
-     * Converts the failure of a command that cannot commit a transaction. The returned exception never reports an
-     * unknown outcome, so the caller knows that nothing was written.
+     * Converts the failure of a command that by itself could not have committed the transaction. The returned exception
+     * never reports an unknown outcome, so the caller knows that nothing was written.
      */
     static RuntimeException notCommitted(Throwable failure) {
         Throwable cause = Futures.cause(failure);

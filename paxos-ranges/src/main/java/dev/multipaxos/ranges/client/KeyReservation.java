@@ -22,7 +22,8 @@ final class KeyReservation {
 
     private static final long RENEW_NANOS = 1_000_000_000;
 
-    // The shortest and longest pause between two polls, for each transaction that is ahead in the queue.
+    // A waiting transaction polls its place in the queue. These are the shortest and the longest pause between two
+    // polls, per transaction that is ahead of it.
     private static final long POLL_NANOS_MIN = 200_000;
     private static final long POLL_NANOS_MAX = 5_000_000;
 

@@ -100,7 +100,7 @@ public final class RangeAdmin {
                 .thenApply(Answer::getTransfersList);
     }
 
-    /** {@return routes that cover each key exactly once, in key order} */
+    /** {@return the routes (ranges with their spans of keys), which cover each key exactly once, in key order} */
     CompletableFuture<List<Route>> routes() {
         return routes(ByteString.EMPTY, new ArrayList<>());
     }
@@ -129,8 +129,9 @@ public final class RangeAdmin {
     }
 
     /**
-     * Sends the command to the directory repeatedly. Each time, the directory records a new transfer of keys, reports
-     * that a transfer is in progress, or reports that the split or merge is done.
+     * Sends the command repeatedly to the directory, the group that maps keys to ranges. Each time, the directory
+     * records a new transfer of keys, reports that a transfer is in progress, or reports that the split or merge is
+     * done.
      */
     private CompletableFuture<Void> change(
             Supplier<CompletableFuture<Answer>> command,

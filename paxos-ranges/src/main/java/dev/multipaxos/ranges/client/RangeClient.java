@@ -75,7 +75,8 @@ public final class RangeClient {
     }
 
     /**
-     * Reads the newest versions that are final.
+     * Reads the newest versions of the keys. If a transaction has locked one of them for writing, the read normally
+     * waits for that transaction.
      *
      * @param canIgnore returns true if the read need not wait for the transaction that has locked a key for writing
      */
@@ -98,8 +99,8 @@ public final class RangeClient {
     }
 
     /**
-     * Prepares a retry and then backs off. If the keys have moved, their route is refreshed. If a transaction has
-     * locked the keys, this method tries to resolve that transaction.
+     * Prepares a retry and then backs off. If the keys have moved, their range is looked up again. If a transaction has
+     * locked the keys, this method tries to learn that transaction's outcome and to finish it.
      */
     CompletableFuture<Void> prepareRetry(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
         if (answer.hasHolder()) {
@@ -120,7 +121,10 @@ public final class RangeClient {
                 + " majority of the replicas of each of the two ranges and of the directory: see Ranges.status()";
     }
 
-    /** Advances a range's clock with one log entry. All views that are waiting for that clock share the entry (R8). */
+    /**
+     * Advances the clock from which a range assigns timestamps, by proposing one log entry. A view (a snapshot read)
+     * must wait until that clock has reached the view's timestamp. All waiting views share the entry (R8).
+     */
     CompletableFuture<Answer> advanceClock(int range) {
         SharedCall<Answer> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(

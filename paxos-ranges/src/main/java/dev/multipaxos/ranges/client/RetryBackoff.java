@@ -49,8 +49,8 @@ public final class RetryBackoff {
     }
 
     /**
-     * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. Competing
-     * transactions can commit one after another only if each has time for a few attempts while the others pause.
+     * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. This leaves a
+     * competing transaction time for a few undisturbed attempts, so that the transactions can commit one after another.
      */
     CompletableFuture<Void> pauseAfterConflict(long attemptNanos) {
         long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));

@@ -54,8 +54,8 @@ final class Routes {
     }
 
     /**
-     * The lookup is linearizable only after a route has been invalidated. A new client can therefore look up keys
-     * without a quorum of the directory's members.
+     * Normally the directory's leader responds without contacting a quorum, so that a new client can look up keys even
+     * if no quorum is available. Only after a route has proved stale is the next lookup linearizable.
      */
     private CompletableFuture<Void> lookUp(ByteString key) {
         return caller.read(

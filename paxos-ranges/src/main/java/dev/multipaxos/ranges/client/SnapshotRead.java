@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotRead implements Source {
 
     /**
-     * Old versions are retained for only one minute, so a view would have too little time left to read if its initial
-     * age exceeded this limit.
+     * The maximum age of a view's timestamp when the view starts. Old versions are retained for only one minute, so an
+     * older view would have too little time left to read.
      */
     private static final long AGE_MICROS_MAX = 30_000_000;
 
@@ -119,7 +119,10 @@ public final class SnapshotRead implements Source {
         };
     }
 
-    /** Lowers an estimated timestamp to the range's own clock, but not below the lowest acceptable timestamp. */
+    /**
+     * Lowers the view's preferred timestamp to the value of the range's clock if that is lower, but not below the
+     * lowest acceptable timestamp.
+     */
     private CompletableFuture<Void> onClockAdvanced(int range, Answer heard, RetryBackoff retryBackoff) {
         if (heard.getStatus() == Status.AHEAD) {
             return retryBackoff.isOver()

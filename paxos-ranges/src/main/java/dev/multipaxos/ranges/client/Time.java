@@ -32,8 +32,9 @@ final class Time {
     private static final long LEAD_MICROS_MAX = 6_000_000;
 
     /**
-     * When a timestamp is found to come from a wrong clock, timestamps up to this much higher count as wrong too. A
-     * range's clock gains one microsecond per commit while it is ahead, and the margin covers those commits.
+     * When a timestamp is found to come from a wrong clock, timestamps up to this much higher count as wrong too. The
+     * margin is needed because a range whose clock is ahead keeps assigning timestamps from that clock, each one
+     * microsecond higher than the last.
      */
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
@@ -98,8 +99,8 @@ final class Time {
 
     /**
      * Queries the directory before a view (a snapshot read), unless that was done recently. The response reports the
-     * highest range clock, which the view needs if that clock is ahead of real time. If the directory is unavailable,
-     * the view is delayed only briefly.
+     * highest clock value of any range. If that value is ahead of real time, the view needs it to choose a high enough
+     * timestamp. If the directory is unavailable, the view is delayed only briefly.
      */
     CompletableFuture<?> refreshForView(long seen) {
         Reading reading = last;

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Resolves transactions that span several ranges, regardless of which client started them. Each such transaction has a
- * coordinator, which is the range that records the decision to commit. Thread-safe.
+ * Resolves transactions that span several ranges, regardless of which client started them. To resolve a transaction is
+ * to learn its outcome and finish it, which unlocks its keys. Each such transaction has a coordinator, which is the
+ * range that records the decision to commit. Thread-safe.
  */
 public final class TransactionResolver {
 
@@ -51,9 +52,9 @@ public final class TransactionResolver {
 
     /**
      * An undecided transaction expires when the coordinator's clock passes its deadline. With bounded clocks (clocks
-     * with a guaranteed error bound), a coordinator's clock that is far ahead stands still until real time catches up.
-     * This method then advances that clock in small steps, slightly slower than real time, so that the transaction
-     * still expires.
+     * with a guaranteed error bound), a coordinator's clock that is far ahead would stand still until real time catches
+     * up. This method therefore advances that clock in small steps, slightly slower than real time, so that the
+     * transaction still expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
         Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);

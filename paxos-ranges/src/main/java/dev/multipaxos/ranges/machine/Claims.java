@@ -36,9 +36,9 @@ final class Claims {
     private record Reserved(SpanSet reads, SpanSet writes) {
 
         /**
-         * {@return a key at which another transaction would interfere with this reservation, or null} Any write to a
-         * key that is reserved for reading interferes. For a key that is reserved for writing, the other transaction
-         * interferes only if it locks the key.
+         * {@return a key at which another transaction would interfere with this reservation, or null} If a key is
+         * reserved for reading, any write to it interferes. If a key is reserved for writing, the other transaction
+         * interferes only if it locks the key, as it does in a two-phase commit.
          */
         @Nullable
         ByteString conflict(Reservation other, boolean locks) {
@@ -129,8 +129,9 @@ final class Claims {
     }
 
     /**
-     * {@return the state of the hosts' heaps} Null means that there is room. An empty string means that the range must
-     * discard its overwritten versions. Any other string is the reason why the range must not grow.
+     * {@return how the heap usage of the range's hosts restricts the range} Null means that there is room. An empty
+     * string means that the range must discard its overwritten versions. Any other string is the reason why the range
+     * must not grow.
      */
     @Nullable
     String full() {

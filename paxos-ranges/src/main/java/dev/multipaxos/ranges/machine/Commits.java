@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
- * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> is a check of a
- * number or an addition to it, which the range evaluates. R1 to R11 are the rules of {@code docs/internals/ranges.md}.
+ * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> checks or adds to
+ * the number that a key holds, and is evaluated by the range. A transaction across several ranges uses two-phase
+ * commit, in which each range first <i>prepares</i> its part by locking the keys. R1 to R11 are the rules of {@code
+ * docs/internals/ranges.md}.
  */
 final class Commits {
 
@@ -59,7 +61,8 @@ final class Commits {
             failed = evaluate(state, part.getUpdatesList(), builder);
             evaluated = builder.build();
         }
-        // Certify before reporting a failed update, because a prepared transaction may be about to change its key.
+        // Certify before reporting a failed update. A prepared transaction may be about to change the update's key, and
+        // the update might then succeed.
         Answer.Builder refusal = certify(state, evaluated);
         if (refusal != null) {
             return refusal;
@@ -75,7 +78,8 @@ final class Commits {
     }
 
     /**
-     * Adds a read or a write to a part for each update, up to the first update that fails (R11).
+     * Evaluates the updates, and adds each to the part as a plain read or write. Stops at the first update that fails
+     * (R11).
      *
      * @return the version on which an update failed, or null. If the version's value is not a number, it is returned as
      *     an empty value

@@ -142,8 +142,9 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     /**
-     * {@return whether a replica with a cache of this size must free it now} Each replica may always keep an equal
-     * share of a quarter of the budget, so that a large replica cannot keep a small one from caching.
+     * {@return whether a replica with a cache of this size must free it now} A quarter of the budget is divided equally
+     * among the replicas, and each may always keep its share. A large replica thus cannot prevent a small one from
+     * caching.
      */
     boolean mustEvict(long ownBytes) {
         return cachedBytes.get() > cacheBytes / 4 * 3 && ownBytes > cacheBytes / 4 / Math.max(1, open.size());

@@ -8,7 +8,10 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** A priority queue of versions. Most versions arrive in order, and those take constant time. */
+/**
+ * A priority queue of the versions of keys, ordered by timestamp. Most versions arrive in that order, and adding those
+ * takes constant time.
+ */
 class ExpiryQueue {
 
     private Deque<VersionId> inOrder = new ArrayDeque<>();
@@ -34,7 +37,7 @@ class ExpiryQueue {
         return inOrder.isEmpty() && late.isEmpty();
     }
 
-    /** Removes and returns the entries that are in the heap, in order, and frees their arrays. */
+    /** Removes and returns the entries that are in memory, in order, and frees their arrays. */
     final List<VersionId> drain() {
         List<VersionId> all = new ArrayList<>(inOrder.size() + late.size());
         for (VersionId next = front().poll(); next != null; next = front().poll()) {

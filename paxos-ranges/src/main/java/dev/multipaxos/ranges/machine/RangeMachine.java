@@ -87,8 +87,8 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     }
 
     /**
-     * Completes a response. A range that still uses format 1 does not add its format to the response, because the bytes
-     * must equal those from earlier library versions.
+     * Completes a response. A range that still uses format 1 of the messages does not state its format in the response.
+     * Replicas compare their responses, so the bytes must equal those from earlier library versions.
      */
     private Answer complete(Answer.Builder answer) {
         return answer.setClock(state.clock)

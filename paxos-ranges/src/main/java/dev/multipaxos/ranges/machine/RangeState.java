@@ -32,7 +32,10 @@ final class RangeState {
     /** How long a version remains readable after it is overwritten. */
     private static final long KEPT_MICROS = 60_000_000;
 
-    /** If the clock advances by more than this at once, that is a jump, and it does not make old versions expire. */
+    /**
+     * If the range's clock advances by more than this at once, the advance counts as a jump. A jump does not make old
+     * versions expire.
+     */
     private static final long JUMP_MICROS = 15_000_000;
 
     /** The size of overwritten versions that a range keeps while the heap of one of its hosts is full. */
@@ -105,10 +108,10 @@ final class RangeState {
     }
 
     /**
-     * Advances the clock to log time. A clock that is already ahead of log time keeps advancing, but 10% slower than
-     * log time. Prepared transactions therefore still expire, and versions still age. Such a clock advances in steps. A
-     * minimum step makes the millisecond resolution of log time negligible, and a maximum step keeps the clock from
-     * following a jump of log time.
+     * Advances the clock to log time, which is the time given by the log's timestamps. A clock that is already ahead of
+     * log time keeps advancing, but 10% slower than log time, so that prepared transactions still expire and versions
+     * still age. Such a clock advances in steps. A step has a minimum size, so that rounding log time to milliseconds
+     * has no noticeable effect. It also has a maximum size, so that the clock does not follow a jump of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);

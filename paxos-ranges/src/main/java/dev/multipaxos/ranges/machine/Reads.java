@@ -33,7 +33,8 @@ final class Reads {
                 ? Math.max(read.getAt(), state.safeTimestamp(keys))
                 : read.getAt();
         if (at > state.clock) {
-            // A commit may still get a timestamp at or below the read's timestamp (rule R8).
+            // The client must retry, because a commit may still get a timestamp at or below the read's timestamp (rule
+            // R8 in docs/internals/ranges.md).
             return Messages.answer(Status.BEHIND);
         }
         Held writer = state.preparedTransactions.writer(keys);

@@ -21,8 +21,9 @@ final class RecentWrites {
     /**
      * Adds a version.
      *
-     * @param isGiving whether keys are being copied to another range. The list is longer then, so that the last round
-     *     of copying, during which the keys are unavailable, need not scan all keys
+     * @param isGiving whether keys are being copied to another range. The list may then grow longer, so that the last
+     *     round of copying can use it instead of scanning all keys. That round must be short, because the keys are
+     *     unavailable meanwhile
      */
     void add(VersionId version, boolean isGiving) {
         versions.addLast(version);

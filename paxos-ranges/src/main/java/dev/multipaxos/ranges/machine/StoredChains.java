@@ -154,7 +154,7 @@ final class StoredChains implements Chains {
             if (block.versions != null) {
                 return block.versions;
             }
-            // A walk through a long history keeps only one of its blocks in the heap.
+            // Evict the block that was loaded before, so that reading a long history keeps only one block in the heap.
             if (lastLoaded != null && !lastLoaded.isChanged) {
                 cachedBytes -= isCached ? lastLoaded.bytes : 0;
                 lastLoaded.versions = null;

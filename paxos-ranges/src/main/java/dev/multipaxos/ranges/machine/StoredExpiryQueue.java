@@ -43,8 +43,8 @@ final class StoredExpiryQueue extends ExpiryQueue {
     }
 
     /**
-     * Moves all entries from the heap to the pending batch. The caller must write the batch before it uses this queue
-     * again.
+     * Moves all entries from memory to the pending batch of writes to the store. The caller must write the batch before
+     * it uses this queue again.
      *
      * @return the blocks of the queue
      */

@@ -167,8 +167,8 @@ final class TransferSteps {
         piece.getVersionsList().stream()
                 .filter(version -> keys.contains(version.getKey()))
                 .forEach(state.versions::add);
-        // A pin makes a range keep old versions for a backup. A pin at a timestamp that is no longer readable here has
-        // no effect, and must not replace a later pin of the same backup.
+        // A pin makes a range keep old versions for a backup. Skip a pin whose timestamp is no longer readable here: it
+        // would keep nothing, but could replace a later pin of the same backup.
         piece.getPinsList().stream()
                 .filter(claim -> claim.getPin().getTimestamp() >= state.horizon())
                 .forEach(state.claims::put);
@@ -201,7 +201,8 @@ final class TransferSteps {
     /**
      * Returns the incoming transfer if the step carries its id and token, and null otherwise. The token is a number
      * that the receiving range stores when it starts to expect the keys. It is needed because a delayed driver may
-     * recreate a group that was removed. The new group has a different token, so it receives no keys.
+     * recreate the receiving range's group after that group was removed. The new group has a different token, so it
+     * receives no keys.
      */
     private static @Nullable Arrival taking(RangeState state, Arrival step) {
         Arrival taking = state.taking;

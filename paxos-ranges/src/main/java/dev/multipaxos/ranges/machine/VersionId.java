@@ -3,7 +3,9 @@ package dev.multipaxos.ranges.machine;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.wire.Span;
 
-/** Identifies a version without keeping its value in the heap. Ids are ordered by timestamp, and then by key. */
+/**
+ * Identifies a version of a key without keeping its value in the heap. Ids are ordered by timestamp, and then by key.
+ */
 record VersionId(long timestamp, ByteString key) implements Comparable<VersionId> {
 
     /** {@return the approximate heap usage} */

@@ -16,8 +16,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of a range's keys. The same sequence of calls produces the same versions on all members, even if a
- * member restores a snapshot between two calls. Owned by the apply thread.
+ * The versions of a range's keys. A version is a value or a deletion, with the timestamp of its write. The same
+ * sequence of calls produces the same versions on all members, even if a member restores a snapshot between two calls.
+ * Owned by the apply thread.
  */
 final class Versions {
 
@@ -48,8 +49,8 @@ final class Versions {
     private final Chains chains;
 
     /**
-     * If a version is a deletion or overwrites an older version, it is in this queue or in {@code keptDeletions}. Both
-     * queues may also have entries for versions that no longer exist.
+     * The queue for garbage collection. Every version that is a deletion or overwrites an older version is in this
+     * queue or in {@code keptDeletions}. Both queues may also have entries for versions that no longer exist.
      */
     private final ExpiryQueue hiding;
 
@@ -171,7 +172,8 @@ final class Versions {
      */
     void collect(LongSupplier oldest, boolean keepsDeletions, long bytesMax) {
         // The limit counts removed versions, not queue entries, because the number of entries can differ between
-        // members. Some entries remove nothing, and a member that has restored a snapshot has fewer such entries.
+        // members. Some entries refer to versions that no longer exist, and a member that has restored a snapshot has
+        // fewer such entries.
         long bytesBefore = bytes;
         for (long before = count; before - count < COLLECTED_MAX && bytesBefore - bytes < bytesMax; ) {
             VersionId id = takeExpired(oldest.getAsLong(), keepsDeletions);

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Stops the ranges of a host from growing when they reach their share of its heap. A follower cannot refuse a command
  * on its own, because all replicas must reach the same result. The guard therefore proposes a <i>claim</i> to each
  * range that grows. The claim makes all replicas discard their overwritten versions (their history) and, if that is not
- * enough, refuse new data. It expires unless it is renewed. Thread-safe.
+ * enough, refuse new data. The claim expires unless it is renewed. Thread-safe.
  */
 public final class HeapGuard {
 

@@ -20,7 +20,10 @@ public interface Hosting {
      */
     record Led(int range, long chosenUpTo, boolean isAwake) {}
 
-    /** {@return the ranges that this host leads} The call does not wake a quiescent range. */
+    /**
+     * {@return the ranges that this host leads} The call does not wake a quiescent range, which is an idle range whose
+     * timers are stopped.
+     */
     List<Led> led();
 
     /** {@return the ranges that the given host leads, selected from the given groups} */

@@ -13,8 +13,8 @@ import java.time.Duration;
 public record Policy(long splitBytes, long splitCallsPerSecond, Duration splitAfter, Duration mergeAfter) {
 
     /**
-     * {@return the size that an oversized range keeps when it splits} The range keeps its lower keys, and more than
-     * half of its size, for two reasons. The upper keys must be copied to the new range, so fewer of them make the
+     * {@return the size that an oversized range keeps when it splits} The range keeps its lower keys. It keeps more
+     * than half of its size, for two reasons. The upper keys must be copied to the new range, so fewer of them make the
      * split cheaper. And if keys are inserted in ascending order, the lower range never grows again, so it should be
      * left well filled.
      */

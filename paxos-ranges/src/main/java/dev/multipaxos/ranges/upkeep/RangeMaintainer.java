@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
- * versions, and removes the range when it is no longer needed. A quiescent range with no pending work is skipped. Only
- * one maintenance check runs at a time, and only that check accesses the fields.
+ * versions, and removes the range when it is no longer needed. An idle range with no pending work is skipped. Only one
+ * maintenance check runs at a time, and only that check accesses the fields.
  */
 final class RangeMaintainer {
 
@@ -77,8 +77,8 @@ final class RangeMaintainer {
     }
 
     /**
-     * Reads the range's summary. The read is linearizable, because a stale summary might omit recent pending work,
-     * which would then be skipped.
+     * Reads the range's summary. The read is linearizable, because a stale summary might omit recent pending work. If
+     * the range then went idle, that work would be skipped.
      */
     private CompletableFuture<Answer> describe() {
         return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
@@ -138,10 +138,10 @@ final class RangeMaintainer {
     }
 
     /**
-     * Removes the range once it is no longer listed in the directory and has no unfinished commit. An unlisted range
-     * never receives keys again, so it coordinates no new commits. The commits that it already coordinates must finish
-     * first: if a client asks a removed range for the outcome of a transaction, the client treats the transaction as
-     * aborted.
+     * Removes the range once it is no longer listed in the directory (the map from keys to ranges) and has no
+     * unfinished commit. An unlisted range never receives keys again, so it coordinates no new commits. The commits
+     * that it already coordinates must finish first: if a client asks a removed range for the outcome of a transaction,
+     * the client treats the transaction as aborted.
      */
     private CompletableFuture<Void> removeIfDone() {
         return caller.read(

@@ -73,7 +73,7 @@ final class SplitMergePolicy {
 
     /**
      * {@return whether it is time to check the range and its neighbour for a merge} This check is due even if the range
-     * is quiescent.
+     * is idle.
      */
     boolean isDue() {
         return range != GroupNames.FIRST

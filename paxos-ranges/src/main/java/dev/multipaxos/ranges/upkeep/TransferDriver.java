@@ -168,7 +168,8 @@ final class TransferDriver {
     }
 
     /**
-     * Chunks are read sequentially, so a round is only guaranteed to contain the versions that existed at its start.
+     * Sends a chunk to the receiver. The chunks of a round are read one after another while writes continue. The round
+     * is therefore only guaranteed to contain the versions that existed when its first chunk was read.
      */
     private CompletableFuture<Void> send(Export.Builder export, Answer piece) {
         Answer first = firstPiece == null ? piece : firstPiece;

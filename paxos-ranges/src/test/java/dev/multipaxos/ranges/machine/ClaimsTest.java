@@ -92,7 +92,7 @@ class ClaimsTest {
     }
 
     @Test
-    void a_pin_keeps_old_versions_until_they_exceed_its_size() {
+    void a_pin_keeps_old_versions_until_they_exceed_its_byte_limit() {
         long pinned = range.put("a", "1");
         claim(Claim.newBuilder().setPin(Pin.newBuilder().setBytes(1_000)));
         range.put("a", "x".repeat(1_000));
@@ -105,7 +105,7 @@ class ClaimsTest {
     }
 
     @Test
-    void writers_pause_longer_the_more_a_range_exceeds_its_size() {
+    void writers_pause_longer_the_more_a_range_exceeds_its_size_limit() {
         claim(Claim.newBuilder().setSlowAbove(400_000));
         String value = "x".repeat(100_000);
 

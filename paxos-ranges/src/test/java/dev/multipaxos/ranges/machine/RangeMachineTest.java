@@ -61,7 +61,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_span_held_for_reading_blocks_writers_even_past_the_end_of_a_nested_span() {
+    void a_read_lock_on_a_span_blocks_writers_even_past_the_end_of_a_nested_locked_span() {
         Part.Builder part = Part.newBuilder();
         Stream.of(keys("c", "d"), keys("b", "f"), keys("h", "i"))
                 .forEach(keys -> part.addReadsBuilder().setKeys(keys));
@@ -73,6 +73,7 @@ class RangeMachineTest {
                 .containsExactly("b", "c", "e", "h");
     }
 
+    /** Once a deletion is garbage-collected, the range can no longer tell whether it changed a key that was read. */
     @Test
     void an_old_read_stays_valid_in_an_idle_range_but_not_after_a_later_deletion_is_garbage_collected() {
         long since = range.put("a", "1");
@@ -126,7 +127,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_changes_query_returns_the_changed_and_held_keys_unless_there_are_too_many() {
+    void a_query_for_changes_returns_the_changed_and_locked_keys_unless_there_are_too_many() {
         long since = range.put("a", "1");
         range.put("b", "1");
         range.apply(Request.newBuilder().setPrepare(Prepare.newBuilder().setPart(writing("c", "1"))));

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests key transfers whose steps are slow, duplicated or late. */
+/**
+ * Tests transfers of keys from a source range to a target range, with steps that are slow, duplicated or late. A driver
+ * sends the steps. Near the end, the source seals the keys, which means that it stops accepting writes to them.
+ */
 class TransferStepsTest {
 
     private static final Transfer SPLIT = Transfer.newBuilder()
@@ -75,7 +78,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void the_versions_of_one_key_may_fill_several_pieces() {
+    void the_versions_of_one_key_may_fill_several_chunks() {
         String padding = "x".repeat(Reads.PAGE_BYTES / 2);
         List<Long> timestamps = IntStream.range(0, 7)
                 .mapToObj(count -> source.put("x", count + padding))
