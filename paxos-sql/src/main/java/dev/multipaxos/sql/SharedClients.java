@@ -41,8 +41,8 @@ final class SharedClients {
                 }
             });
         } catch (SQLException e) {
-            // After the cluster was restored from a backup, the old client refuses it for ever. The next connection
-            // therefore gets a new client.
+            // Give the next connection a new client. The cluster may have been restored from a backup, and the old
+            // client would never accept the restored cluster.
             forget(settings, shared);
             throw e;
         }

@@ -46,9 +46,10 @@ public interface Sql {
     long update(String sql, @Nullable Object... arguments);
 
     /**
-     * Checks that a table exists. Applications need not call this method, because transactions are serializable. It has
-     * a further effect only during a rolling upgrade from a version with snapshot isolation. The transaction is then
-     * retried if another transaction changes the table before this one commits.
+     * Checks that a table exists. Applications need not call this method, because transactions are serializable. The
+     * method matters only during a rolling upgrade from a library version whose transactions had snapshot isolation.
+     * During such an upgrade, the transaction is retried if another transaction changes the table before this one
+     * commits.
      *
      * @param table the table name
      * @throws SqlException.Failed if there is no such table

@@ -60,8 +60,8 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Runs statements as one atomic transaction. The leader executes them in one round trip, and exactly once even
-     * if it fails meanwhile. The statements may return up to 1 MiB of rows.
+     * Runs statements as one atomic transaction. The leader executes them in one round trip. They take effect exactly
+     * once, even if the leader fails meanwhile. The statements may return up to 1 MiB of rows.
      *
      * @param batch the statements
      * @return the result of each statement, once the changes are durable on a majority of members

@@ -325,8 +325,8 @@ public final class SqlDatabase implements AutoCloseable {
 
         /**
          * Sets how long a transaction may hold the write lock without running a statement, while this member leads. The
-         * transaction is then rolled back. All other writers wait this long if a client disappears in the middle of a
-         * transaction. The default is 10 s.
+         * transaction is then rolled back. If a client disappears in the middle of a transaction, all other writers
+         * wait this long. The default is 10 s.
          *
          * @param timeout from 1 ms to 1 day
          * @return this
@@ -337,8 +337,9 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Sets how long this member runs a statement of a read-write transaction, or a query of a remote client, unless
-         * the statement has a query timeout. Schema changes and migrations have no limit. The default is 60 s.
+         * Sets the time limit for each statement that this member runs for a read-write transaction or for a remote
+         * client's query. A statement's own query timeout takes precedence. Schema changes and migrations have no
+         * limit. The default is 60 s.
          *
          * @param timeout from 1 ms to 1 day
          * @return this

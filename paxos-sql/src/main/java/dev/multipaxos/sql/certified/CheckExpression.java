@@ -139,7 +139,8 @@ final class CheckExpression {
 
     /**
      * {@return the expression in parentheses, with a fixed time in place of the clock and UTC as the time zone} The
-     * replacement happens when the expression is evaluated, because a column can hold the text 'now', too.
+     * result checks each date argument while it is evaluated. Replacing literals in the text would not be enough,
+     * because a column can hold the text 'now', too.
      */
     String at(Instant time) {
         String literal = "'" + TIME.format(time) + "'";

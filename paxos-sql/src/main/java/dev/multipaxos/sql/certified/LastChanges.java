@@ -38,8 +38,8 @@ final class LastChanges {
     }
 
     /**
-     * Removes the entries of dropped or renamed tables. A transaction that relied on such a table saw an earlier
-     * schema, so it conflicts anyway.
+     * Removes the entries of dropped or renamed tables. Their entries are not needed to detect conflicts: a transaction
+     * that used such a table saw an earlier schema, so it conflicts anyway.
      */
     void keepOnly(Schema schema) {
         List<String> names = schema.tables().stream().map(Table::name).toList();

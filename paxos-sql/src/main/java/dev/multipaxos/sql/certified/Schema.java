@@ -152,8 +152,8 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * {@return for each table, the tables that deleting one of its rows changes through foreign key actions, directly
-     * or transitively}
+     * {@return for each table, the tables that change when one of its rows is deleted} They change through foreign key
+     * actions, directly or transitively.
      */
     private static List<List<Integer>> followers(
             Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<ForeignKey> acts)

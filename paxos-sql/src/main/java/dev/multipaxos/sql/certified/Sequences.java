@@ -13,8 +13,8 @@ import java.util.Set;
 /**
  * Tracks the keys that AUTOINCREMENT assigns, because it must never reuse a key. A transaction gets its keys in a trial
  * run on one member, before it is proposed. If that member lags, it may pick a key that another member has already
- * assigned. No duplicate key reveals this if the other row has since been deleted. An assigned key is therefore valid
- * only if the table has assigned no other key since the trial run.
+ * assigned. If the other row has since been deleted, no unique constraint detects the reuse. An assigned key is
+ * therefore valid only if the table has assigned no other key since the trial run.
  */
 final class Sequences {
     private Sequences() {}

@@ -19,8 +19,9 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
 /**
- * A transaction's trial run on one member, on the apply thread between two slots. SQLite rolls back all its changes.
- * The rows that {@link ChangeCapture} captured become the command that is replicated.
+ * A transaction's trial run, which finds the rows that the transaction changes. It runs on one member, on the apply
+ * thread between two slots. SQLite rolls back all its changes. The rows that {@link ChangeCapture} captured become the
+ * command that is replicated.
  */
 public final class SpeculativeTransaction {
     private static final Logger LOG = LoggerFactory.getLogger(SpeculativeTransaction.class);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Defines the statements that command format 1 can replicate. */
+/** Defines the statements that the older command format 1 can replicate. */
 final class StatementPolicy {
     private static final Set<String> ROWS = Set.of("SELECT", "WITH", "VALUES", "INSERT", "REPLACE", "UPDATE", "DELETE");
     private static final Set<String> SCHEMA = Set.of("CREATE", "ALTER", "DROP");

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * @param isSequenced whether the table assigns keys by AUTOINCREMENT, which never reuses a key
  * @param followers the indexes of the tables that change automatically when a row of this table is deleted; may include
  *     this table
- * @param cascades the followers that lose rows by ON DELETE CASCADE
+ * @param cascades those of the tables in {@code followers} that lose rows by ON DELETE CASCADE
  */
 record Table(
         int index,
@@ -65,7 +65,8 @@ record Table(
     }
 
     String insert() {
-        // OR ABORT overrides a clause such as ON CONFLICT REPLACE, which the trial run has already applied.
+        // OR ABORT overrides a clause such as ON CONFLICT REPLACE in the table's definition. That clause already took
+        // effect when the transaction ran on one member, before its changed rows were proposed.
         return "INSERT OR ABORT INTO " + quoted() + "(" + list(columns) + ") VALUES(" + "?,".repeat(columns.size() - 1)
                 + "?)";
     }

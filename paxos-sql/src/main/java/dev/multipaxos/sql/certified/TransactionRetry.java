@@ -29,7 +29,8 @@ public final class TransactionRetry {
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int QUEUED_AFTER = 3; // failed attempts
-    // The wait is bounded, because the lock holder may be waiting for a leader.
+    // How long a transaction that keeps conflicting waits for the lock that serializes such transactions. The wait is
+    // bounded, because the lock holder may be waiting for a leader.
     private static final long TURN_MILLIS = 2_000;
 
     private final LongAdder conflicts = new LongAdder();
@@ -75,8 +76,8 @@ public final class TransactionRetry {
             if (commit == null || answer.hasCommitted()) {
                 return ended.result();
             } else if (answer.hasRefused() && commit.getStepsList().equals(refused)) {
-                // The same steps passed the trial run and were refused twice, so concurrent transactions are not the
-                // cause.
+                // Twice in a row, the same row changes passed the trial run but were refused when they were applied.
+                // Concurrent transactions are therefore not the cause.
                 throw new SqlException.Constraint(
                         answer.getRefused()
                                 + ". Each row is checked as it is written: if a statement writes several rows that"

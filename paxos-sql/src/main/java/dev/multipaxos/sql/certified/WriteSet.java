@@ -26,7 +26,7 @@ final class WriteSet {
      * @param slot the last slot whose effects the trial run saw
      * @param changed the changed rows, in order of change. Each change stays a separate step, because merging the
      *     changes of a row would violate a unique constraint when two rows swap values
-     * @param reliedOn the indexes of the tables that the transaction relied on
+     * @param reliedOn the indexes of the tables that must not change before the commit
      * @return the command
      * @throws SqlException.Refused if a row has no key
      */
@@ -48,9 +48,9 @@ final class WriteSet {
 
     /**
      * {@return the tables that must stay unchanged until the commit, so that a cascading delete reaches only rows that
-     * the transaction has seen} Otherwise the delete could fail on some members only. A recursive cascade fails beyond
-     * SQLite's depth limit, and its depth depends on the order of the rowids. That order differs between members unless
-     * the rowid is the key.
+     * the transaction has seen} If the delete reached other rows, it could fail on some members only. A recursive
+     * cascade fails if it exceeds SQLite's depth limit, and its depth depends on the order of the rowids. That order
+     * differs between members unless the rowid is the key.
      */
     private static List<Integer> unorderedCascades(Schema schema, Table table) {
         List<Table> reached =

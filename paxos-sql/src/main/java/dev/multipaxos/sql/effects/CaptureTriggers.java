@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the temporary triggers that report the keys of a table's changed rows. Reporting the key of an unchanged row
- * is harmless, because the row's final image (its stored values) is read afterwards. Keys are therefore reported before
- * the change wherever they are known, so that no RAISE in another trigger can skip the report. SQLite runs temporary
- * triggers before all others.
+ * is harmless, because the row's final image (its stored values) is read afterwards. Wherever a key is known before the
+ * change, it is therefore reported early, by a BEFORE trigger. SQLite runs temporary triggers before all others, so no
+ * RAISE in another trigger can skip that report.
  *
  * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new
  * one. That search can miss a row if a unique index has an expression or a generated column. The reason is that a

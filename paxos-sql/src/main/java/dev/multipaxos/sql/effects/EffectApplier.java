@@ -233,7 +233,8 @@ public final class EffectApplier {
     }
 
     /**
-     * Restores the hidden triggers, which a schema change must see, and clears the caches that depend on the schema.
+     * Makes the connection see the triggers again, and clears the caches that depend on the schema. The triggers are
+     * hidden while rows are written, but a schema change must see them.
      */
     private void useStoredSchema() throws SQLException {
         if (hidesTriggers) {
@@ -247,8 +248,9 @@ public final class EffectApplier {
     }
 
     private void replaceSequences(String json) throws SQLException {
-        // Skip an empty list if this member has no sqlite_sequence. In format 1, that table could remain, empty, on
-        // only some members after the last AUTOINCREMENT table was dropped.
+        // Skip an empty list if this member has no sqlite_sequence. With the older command format 1, members could
+        // differ after the last AUTOINCREMENT table was dropped: some kept an empty sqlite_sequence, and others had
+        // none.
         if (!json.equals("[]") || new Catalog(statements).hasSequences()) {
             statements.run("DELETE FROM main.sqlite_sequence");
             statements.run(

@@ -47,7 +47,7 @@ public final class EffectLog implements AutoCloseable {
     public void append(Effect effect) {
         int bytes = CodedOutputStream.computeMessageSizeNoTag(effect);
         // Receipts (responses stored for retries) and AUTOINCREMENT counters are appended after their transaction has
-        // finished, when it must no longer fail. They therefore bypass the size limit and the file.
+        // finished, so appending them must not fail. They therefore bypass the size limit and the file.
         boolean mayFail = !effect.hasReceipt() && !effect.hasSequences();
         if (mayFail && size() + bytes > SqlLimits.EFFECT_BYTES) {
             throw new SqlFailure(

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Converts a database from command format 1 to format 2, inside the transaction of a slot. It removes the differences
- * that format 1 allowed between members. It must accept every database of format 1, because a failure would stop all
- * members.
+ * Converts a database from command format 1 to format 2, inside the SQLite transaction that applies a slot. Format 1
+ * allowed the members' databases to differ in some details, and the conversion removes those differences. It must
+ * accept every database of format 1, because a failure would stop all members.
  */
 public final class FormatUpgrade {
     /** The value of {@code paxos_format.format}. A database of format 1 does not have that table. */

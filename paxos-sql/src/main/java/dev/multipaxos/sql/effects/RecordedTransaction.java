@@ -66,7 +66,10 @@ public final class RecordedTransaction {
         statements.run("SAVEPOINT paxos_transaction");
     }
 
-    /** {@return the whole table sqlite_sequence as the text of an effect; empty if there is no such table} */
+    /**
+     * {@return the contents of the table sqlite_sequence, encoded as text for an effect; empty if there is no such
+     * table}
+     */
     public static String sequences(Workspace workspace) throws SQLException {
         return workspace.catalog().hasSequences()
                 ? workspace.statements().value(SEQUENCES).getText()

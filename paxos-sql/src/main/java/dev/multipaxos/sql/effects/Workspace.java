@@ -36,7 +36,7 @@ public final class Workspace implements AutoCloseable {
 
     private @Nullable Catalog catalog;
     private boolean tracking; // whether the capture triggers match the schema
-    private boolean schemaChanged; // whether a schema has changed inside a transaction, the temporary one included
+    private boolean schemaChanged; // whether a transaction has changed the main or the temporary schema
     private boolean open;
     private Settings settings = Settings.getDefaultInstance(); // the connection's current state
     private long lastRowid;
@@ -168,9 +168,9 @@ public final class Workspace implements AutoCloseable {
     }
 
     /**
-     * Makes SQLite's changes() return the count of the caller's last write, if the statement may use that value. The
-     * connection is shared, so it may hold another count. The function cannot simply be replaced, because inside a
-     * trigger it counts the trigger's own statements.
+     * Makes SQLite's changes() return the row count of the caller's last write, if the statement may use that value.
+     * The connection is shared, so it may hold the count of another caller's write. The function cannot simply be
+     * overridden, because inside a trigger it must count the rows of the trigger's own statements.
      */
     void restoreChanges(ParsedStatement statement) throws SQLException {
         if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.
