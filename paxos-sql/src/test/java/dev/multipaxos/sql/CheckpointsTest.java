@@ -153,7 +153,7 @@ class CheckpointsTest {
     }
 
     @Test
-    void the_apply_thread_leaves_a_large_commit_to_the_next_checkpoint(@TempDir Path directory) throws Exception {
+    void truncating_the_wal_waits_for_a_checkpoint_after_a_large_commit(@TempDir Path directory) throws Exception {
         List<LocalMember> running = new CopyOnWriteArrayList<>();
         List<Long> sizes = new CopyOnWriteArrayList<>();
         CrashPoints largeCommit = moment -> {

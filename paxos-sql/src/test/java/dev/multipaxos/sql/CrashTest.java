@@ -202,7 +202,7 @@ class CrashTest {
             boolean appendedOnly =
                     before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
             int kept =
-                    appendedOnly ? before.length : 0; // A WAL that was reset has already been copied into the database.
+                    appendedOnly ? before.length : 0; // Before a reset, SQLite copied the WAL into the database.
             Files.write(wal, Arrays.copyOf(now, kept + random.nextInt(now.length - kept + 1)));
         }
     }

@@ -83,6 +83,7 @@ class DeferredSlotsTest {
         assertThat(member.machine().durableSlot()).isEqualTo(DEFERRED + 1);
     }
 
+    /** Entries are the key-value state that the node keeps for itself in the database. */
     @Test
     void the_entries_of_a_deferred_slot_are_stored_with_the_next_slot() throws IOException {
         Entry added = new Entry(Bytes.utf8("added"), Bytes.utf8("value"));
@@ -128,8 +129,9 @@ class DeferredSlotsTest {
                 .start();
     }
 
+    /** The journal is trimmed by a rotation of the encryption key. */
     @Test
-    void a_member_restarts_after_a_key_rotation_has_trimmed_the_journal_beyond_the_stored_slot() throws Exception {
+    void a_member_restarts_after_the_journal_was_trimmed_past_a_deferred_slot() throws Exception {
         AtomicReference<String> key = new AtomicReference<>("a");
         SqlDatabase database = startWithKey(key);
         try (database) {

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that DROP TABLE in a migration never changes the rows of the remaining tables. */
+/**
+ * Tests that DROP TABLE in a migration never changes the rows of the remaining tables. A parent is a table to which the
+ * foreign key of a child table refers.
+ */
 class DroppedParentsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;
@@ -94,7 +97,7 @@ class DroppedParentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"DROP TABLE invoice; DROP TABLE customer", "DROP TABLE customer; DROP TABLE invoice"})
-    void a_parent_that_is_rebuilt_with_its_children_keeps_them(String drops) {
+    void rebuilding_a_parent_table_together_with_its_child_table_keeps_the_child_rows(String drops) {
         create("CASCADE");
         fill();
         member.migrate(

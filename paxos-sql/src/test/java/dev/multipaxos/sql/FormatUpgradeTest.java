@@ -170,7 +170,7 @@ class FormatUpgradeTest {
     }
 
     @Test
-    void a_sequence_table_that_only_some_members_have_is_removed() throws IOException {
+    void sqlite_sequence_is_removed_if_only_some_members_have_it() throws IOException {
         migrate("CREATE TABLE t(id INTEGER PRIMARY KEY); CREATE TABLE gone(id INTEGER PRIMARY KEY AUTOINCREMENT)");
         migrate("DROP TABLE gone");
         restored.install(original);
@@ -181,8 +181,9 @@ class FormatUpgradeTest {
         assertMembersEqual("s", "sqlite_sequence");
     }
 
+    /** The table has columns named rowid, oid and _rowid_, so SQL has no name left for the real rowid. */
     @Test
-    void a_table_whose_columns_take_all_names_of_the_rowid_becomes_a_table_without_rowid() throws IOException {
+    void a_table_whose_rowid_is_hidden_by_columns_becomes_a_without_rowid_table() throws IOException {
         migrate("""
                 CREATE TABLE t(rowid INT UNIQUE, v INT AS (oid + 1), OID INT, k TEXT, _ROWID_ INT,
                     PRIMARY KEY(k COLLATE NOCASE DESC, oid)) STRICT -- a comment
@@ -219,7 +220,7 @@ class FormatUpgradeTest {
     }
 
     @Test
-    void in_the_slot_of_the_upgrade_only_the_commands_before_it_take_effect() throws IOException {
+    void commands_that_follow_the_upgrade_in_the_same_slot_have_no_effect() throws IOException {
         migrate("CREATE TABLE t(k TEXT PRIMARY KEY)");
         write("INSERT INTO t VALUES('m')");
         restored.install(original);

@@ -97,7 +97,7 @@ class JdbcOutcomesTest {
     }
 
     @Test
-    void a_script_whose_first_part_has_committed_is_not_reported_as_without_effect() throws SQLException {
+    void a_partly_committed_script_has_an_unknown_outcome() throws SQLException {
         responses.addAll(List.of(JdbcOutcomesTest::success, JdbcOutcomesTest::notSent));
         try (Connection connection = connect()) {
             assertState("08007", () -> update(connection, "DELETE FROM t; SELECT 1; DELETE FROM u"));

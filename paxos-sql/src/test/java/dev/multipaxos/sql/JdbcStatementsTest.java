@@ -230,7 +230,7 @@ class JdbcStatementsTest {
     }
 
     @Test
-    void a_statement_closes_its_results_and_optionally_closes_with_them() throws SQLException {
+    void a_new_query_closes_the_previous_result_and_close_on_completion_closes_the_statement() throws SQLException {
         try (Statement statement = connection.createStatement()) {
             ResultSet first = statement.executeQuery("SELECT 1");
             assertState("24000", () -> first.getInt(1));

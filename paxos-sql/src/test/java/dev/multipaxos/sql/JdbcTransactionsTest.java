@@ -137,7 +137,7 @@ class JdbcTransactionsTest {
             holder.commit();
             assertThat(rows(holder.getMetaData().getTables(null, null, "t", null)))
                     .contains("TABLE");
-            // A busy leader can take more than 50 ms to grant a free lock.
+            // Use the longer timeout here, because a busy leader can take more than 50 ms to grant a free lock.
             assertThat(update(patient, "INSERT INTO t VALUES(1)"))
                     .as("metadata takes no lock")
                     .isOne();

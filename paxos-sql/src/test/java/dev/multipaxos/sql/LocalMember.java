@@ -120,7 +120,7 @@ public final class LocalMember implements AutoCloseable {
         return lost;
     }
 
-    /** Returns the library's entries that the database had when it was opened. */
+    /** Returns the node's own key-value entries, as the database had them when it was opened. */
     public List<Entry> entries() {
         return entries;
     }

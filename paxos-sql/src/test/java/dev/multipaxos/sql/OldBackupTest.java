@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 class OldBackupTest {
     private static final Path BACKUP = Path.of("src/test/resources/golden/format-1/backup.paxos");
 
-    /** The migration 002. The current version refuses it, because the table {@code book} refers to {@code author}. */
+    /**
+     * The migration 002, which the backup has applied. The current version would refuse it, because it drops the table
+     * {@code author}, to which {@code book} refers.
+     */
     private static final String REBUILD = """
             CREATE TABLE author_new(name TEXT COLLATE NOCASE PRIMARY KEY);
             DROP TABLE author;

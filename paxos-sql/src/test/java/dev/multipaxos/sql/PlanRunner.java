@@ -78,7 +78,8 @@ final class PlanRunner {
         } catch (CancellationException e) {
             // The function has asked for the rollback.
         } catch (SqlException.Failed e) {
-            if (!message(e).startsWith("the transaction cannot co")) { // The cause is the last outcome.
+            // An earlier statement ended the transaction. Its error is already recorded as the last outcome.
+            if (!message(e).startsWith("the transaction cannot co")) {
                 throw e;
             }
         }
@@ -134,7 +135,8 @@ final class PlanRunner {
             addAll(session.executeAll(statements).stream().map(Cursor::head).toList());
         } catch (SqlFailure e) {
             survive(e);
-            end = End.UNKNOWN; // The error does not tell whether earlier changes remain, as they do with OR FAIL.
+            // A failed statement may keep some of its changes, as with OR FAIL. The error does not show whether it did.
+            end = End.UNKNOWN;
         }
     }
 

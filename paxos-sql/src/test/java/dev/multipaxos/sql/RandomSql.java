@@ -67,7 +67,8 @@ final class RandomSql {
 
     private String references(int child) {
         int parent = random.nextInt(Math.min(2, child + 1));
-        // If a table refers to itself with SET NULL, plain SQLite lets REPLACE insert a row that has no parent.
+        // Avoid SET NULL if the table refers to itself, because plain SQLite then lets REPLACE insert a row that has no
+        // parent.
         String clear = parent == child ? "SET DEFAULT" : "SET NULL";
         Supplier<String> action = () -> pick("CASCADE", "CASCADE", clear, "SET DEFAULT", "RESTRICT", "NO ACTION");
         return maybe(3, " DEFAULT 1") + " REFERENCES t" + parent + "(id) ON DELETE " + action.get() + " ON UPDATE "

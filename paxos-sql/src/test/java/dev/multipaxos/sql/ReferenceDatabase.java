@@ -41,7 +41,8 @@ final class ReferenceDatabase implements AutoCloseable {
                 outcomes.add(outcome(sql));
             } catch (SQLException e) {
                 outcomes.add(error(e, sql));
-                if (plan.api() == Api.BATCH || succeeds("BEGIN")) { // BEGIN succeeds if SQLite has rolled back.
+                // BEGIN succeeds only if the error has made SQLite roll the transaction back.
+                if (plan.api() == Api.BATCH || succeeds("BEGIN")) {
                     return rollBack(plan, outcomes);
                 }
             }

@@ -71,7 +71,7 @@ class ReplayedRowidsTest {
     }
 
     @Test
-    void the_rowids_of_a_batch_follow_every_replay() throws SQLException {
+    void the_generated_keys_of_a_batch_are_updated_after_every_replay() throws SQLException {
         assertState("42S02", () -> update(connection, "DELETE FROM missing"));
         insert.addBatch("INSERT INTO t VALUES('a')");
         insert.addBatch("INSERT INTO child VALUES(last_insert_rowid())");
@@ -88,7 +88,7 @@ class ReplayedRowidsTest {
     }
 
     @Test
-    void the_last_rowid_before_a_failed_statement_follows_a_replay() throws SQLException {
+    void a_replay_updates_last_insert_rowid_even_if_a_later_statement_has_failed() throws SQLException {
         assertState("23505", () -> update(connection, "INSERT INTO t VALUES('mine'); INSERT INTO t VALUES('mine')"));
         overtake("other");
         connection.commit();
@@ -97,7 +97,7 @@ class ReplayedRowidsTest {
     }
 
     @Test
-    void a_returned_key_that_is_not_the_rowid_lets_the_rowid_change() throws SQLException {
+    void the_rowid_may_change_if_the_application_has_read_only_a_different_key() throws SQLException {
         String name = "n".repeat(300); // Only the digest of a large result is kept.
         insert.executeUpdate("INSERT INTO t VALUES('" + name + "')", Statement.RETURN_GENERATED_KEYS);
         assertThat(rows(insert.getGeneratedKeys())).isEqualTo(name);

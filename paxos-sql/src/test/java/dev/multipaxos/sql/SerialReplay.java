@@ -16,9 +16,9 @@ import java.util.Objects;
  * Checks that concurrent transactions were strictly serializable, by replaying them one at a time on plain SQLite.
  *
  * <p>Every transaction that changes the database also appends its id to the table {@code journal}. That table gives the
- * order of these transactions, and shows whether a transaction with an unknown outcome has committed. A transaction
- * that has only read, has failed or was rolled back is placed at the earliest point at which real time allows it and
- * SQLite gives the same outcomes.
+ * order of these transactions, and shows whether a transaction with an unknown outcome has committed. Other
+ * transactions have only read, have failed or were rolled back. Each of them is placed at the earliest point in that
+ * order which is consistent with its start and end time, and at which SQLite gives the same outcomes.
  */
 final class SerialReplay {
     private final ReferenceDatabase reference;

@@ -98,7 +98,7 @@ class SqlDriverTest {
     }
 
     @Test
-    void a_client_offers_a_data_source_that_does_not_own_it() throws SQLException {
+    void closing_a_connection_of_a_clients_data_source_does_not_close_the_client() throws SQLException {
         try (JdbcCluster cluster = new JdbcCluster(directory, 1);
                 SqlClient client = SqlClient.connect(cluster.addresses())) {
             client.dataSource().getConnection().close();
@@ -123,7 +123,10 @@ class SqlDriverTest {
         assertThat(SharedClients.count()).isEqualTo(before);
     }
 
-    /** A short timeout also limits the attempt to connect, which may take longer on a busy machine. */
+    /**
+     * Retries until a connection is open. A short timeout in the settings also limits each attempt to connect, which
+     * may take longer than that on a busy machine.
+     */
     private static Connection awaitConnection(JdbcCluster cluster, String settings) throws Exception {
         List<Connection> opened = new ArrayList<>();
         Await.until("a connection is open", () -> {

@@ -48,9 +48,10 @@ class StaleStateTest {
         return session.execute(statement(sql), 0).toResult();
     }
 
+    /** The new leader has deleted the row that the INSERT would collide with. */
     @ParameterizedTest
     @ValueSource(strings = {"ABORT", "ROLLBACK"})
-    void a_deposed_leader_does_not_report_a_conflict_with_a_row_that_its_successor_has_deleted(String resolution) {
+    void a_deposed_leader_reports_no_constraint_violation_from_a_stale_row(String resolution) {
         successor.transact(sql -> sql.update("DELETE FROM t"));
         deposed.makeReadsCatchUp();
         try (Session session = deposed.sessions().open()) {

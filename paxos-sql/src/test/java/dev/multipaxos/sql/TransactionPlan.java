@@ -14,7 +14,8 @@ record TransactionPlan(
         long id, Api api, boolean foreignKeys, boolean recursiveTriggers, boolean commits, List<String> statements) {
     private static final String JOURNAL = "CREATE TABLE journal(position INTEGER PRIMARY KEY, id INTEGER)";
 
-    private static final int JOBS = 6; // the number of views; see Api.AUTO_COMMIT
+    // The number of views that Api.AUTO_COMMIT can insert into.
+    private static final int JOBS = 6;
 
     /** How the caller runs the statements. */
     enum Api {
@@ -24,7 +25,7 @@ record TransactionPlan(
         READ_ONLY,
         /** The statements run in one round trip. A failure undoes all of them. */
         BATCH,
-        /** One statement inserts into a view, whose trigger appends to the journal and changes rows. */
+        /** One statement inserts into a view, whose trigger appends to the table {@code journal} and changes rows. */
         AUTO_COMMIT;
 
         /** {@return whether the caller sees each outcome, and continues after a failure} */

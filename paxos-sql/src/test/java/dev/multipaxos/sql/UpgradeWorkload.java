@@ -109,7 +109,8 @@ final class UpgradeWorkload extends CertifiedWorkload {
                 : put(rowid, id, random.nextInt(VALUES));
         ByteString.Output out = ByteString.newOutput();
         try {
-            if (base == 0) { // The upgrade may have overtaken the migration.
+            // Create the table, because the upgrade may have been chosen before the migration that creates it.
+            if (base == 0) {
                 Effect.newBuilder()
                         .setStatement("CREATE TABLE IF NOT EXISTS t(id INT PRIMARY KEY, v, w)")
                         .build()

@@ -25,7 +25,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The write lock: waiting for it, losing it, and sharing a batch with its next holder. */
+/**
+ * Tests waiting for the write lock, and losing it. The next holder of the lock may join the previous holder's batch,
+ * which is the group of transactions that are replicated together.
+ */
 class WriteLockTest {
     private static final String ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
 
@@ -107,7 +110,7 @@ class WriteLockTest {
     }
 
     @Test
-    void an_idle_reader_continues_only_if_its_results_still_hold() {
+    void an_idle_reader_continues_only_if_its_results_are_still_valid() {
         try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMillis(100)));
                 Session idle = transaction(database);
                 Session other = database.sessions().open()) {
@@ -120,8 +123,9 @@ class WriteLockTest {
         }
     }
 
+    /** The second transaction is still open when the first one commits, and must not lose its changes. */
     @Test
-    void a_commit_does_not_wait_for_the_next_holder_which_keeps_its_work() throws Exception {
+    void a_commit_does_not_wait_for_the_next_lock_holder() throws Exception {
         try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMinutes(10)));
                 Session first = transaction(database);
                 Session second = transaction(database)) {
@@ -136,7 +140,7 @@ class WriteLockTest {
     }
 
     @Test
-    void a_random_value_that_the_next_holder_has_seen_is_the_one_that_commits() throws Exception {
+    void the_next_lock_holder_commits_the_same_random_value_that_it_has_seen() throws Exception {
         try (SqlDatabase database = start(UnaryOperator.identity());
                 Session first = transaction(database);
                 Session second = transaction(database)) {
@@ -170,7 +174,7 @@ class WriteLockTest {
     }
 
     @Test
-    void an_endless_statement_neither_delays_its_batch_nor_survives_cancellation() throws Exception {
+    void an_endless_statement_does_not_delay_the_previous_commit_and_can_be_cancelled() throws Exception {
         try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofHours(1)));
                 Session first = transaction(database);
                 Session second = database.sessions().open()) {
@@ -203,7 +207,7 @@ class WriteLockTest {
     }
 
     @Test
-    void an_endless_statement_times_out_and_only_a_write_ends_its_transaction() {
+    void an_endless_statement_times_out_and_ends_its_transaction_only_if_it_writes() {
         try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofMillis(50)));
                 Session session = transaction(database)) {
             run(session, "INSERT INTO t VALUES(1)");
@@ -221,7 +225,7 @@ class WriteLockTest {
     }
 
     @Test
-    void one_callers_settings_and_last_rowid_do_not_reach_the_next() {
+    void settings_and_the_last_rowid_do_not_leak_from_one_caller_to_the_next() {
         try (SqlDatabase database = start(UnaryOperator.identity());
                 Session first = transaction(database);
                 Session second = transaction(database)) {
@@ -237,8 +241,9 @@ class WriteLockTest {
         }
     }
 
+    /** The transaction stays open, so the caller can fix the violation and commit again. */
     @Test
-    void a_commit_that_violates_a_deferred_key_releases_the_lock_and_can_be_repaired() {
+    void a_commit_that_violates_a_deferred_foreign_key_releases_the_lock() {
         try (SqlDatabase database = start(UnaryOperator.identity());
                 Session session = transaction(database);
                 Session other = database.sessions().open()) {

@@ -27,7 +27,7 @@ final class Execution {
     private final List<Script.Part> parts = new ArrayList<>(1);
     private final List<SqlProto.Statement> requests = new ArrayList<>(1);
     private boolean discardsRows;
-    private String lastSql = ""; // the text to execute for the last of the parts
+    private String lastSql = ""; // the SQL to send for the last element of parts
 
     Execution(JdbcConnection connection, Statement owner, KeyRequest keys, int timeoutSeconds) {
         this.connection = connection;

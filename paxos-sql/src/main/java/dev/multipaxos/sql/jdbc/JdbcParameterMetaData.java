@@ -7,7 +7,10 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.List;
 
-/** Describes the parameters of a statement. They have no declared types, so the types follow the current values. */
+/**
+ * Describes the parameters of a statement. They have no declared types, so each is reported with the type of its
+ * current value.
+ */
 final class JdbcParameterMetaData extends JdbcWrapper implements ParameterMetaData {
     private final List<Cell> values;
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 class JdbcStatement extends JdbcWrapper implements Statement {
     final JdbcConnection connection;
     private final List<Execution.Call> batch = new ArrayList<>();
-    private final List<JdbcResultSet> resultSets = new ArrayList<>(1); // all that the last execution has opened
+    private final List<JdbcResultSet> resultSets = new ArrayList<>(1); // those opened by the last execution
     private List<Outcome> outcomes = List.of();
-    private int current; // the index of the current outcome
+    private int current; // the current index in outcomes
     private @Nullable JdbcResultSet resultSet;
     private @Nullable SQLWarning warnings;
     private int fetchSize;

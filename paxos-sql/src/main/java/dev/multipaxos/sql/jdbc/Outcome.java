@@ -12,7 +12,7 @@ import java.util.List;
  * The result of one statement.
  *
  * @param returnsKeys whether the statement's rows are generated keys
- * @param hasRows whether the caller receives a result set, and not an update count
+ * @param hasRows whether the caller receives a result set rather than an update count
  */
 record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean hasRows) {
     /** The column label under which sqlite-jdbc returns a generated key. */

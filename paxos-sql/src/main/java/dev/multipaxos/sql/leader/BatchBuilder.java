@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
- * replicated as a unit. Guarded by the sequencer's mutex.
+ * replicated as a unit. Guarded by the mutex of the {@link Sequencer}.
  *
  * <p>A <i>step</i> is one request of a transaction ({@link Step}). The response {@code LOST} tells the caller that the
  * leader no longer has the transaction, so the caller may replay it. A batch is <i>shared</i> if earlier transactions
@@ -126,9 +126,9 @@ final class BatchBuilder {
     /**
      * Does one unit of work: grants the lock, runs the holder's next step, evicts an idle holder, or closes the batch.
      *
-     * @param own the step for which the calling application thread is waiting; null on the sequencer's thread, which
-     *     runs any step. An application thread runs another caller's step only in a shared batch, because there the
-     *     step's running time is limited
+     * @param own null if the sequencer's own thread calls this method; that thread runs any step. Otherwise an
+     *     application thread is calling, and this is the step that it waits for. Such a thread runs another caller's
+     *     step only in a shared batch, where the step's running time is limited
      * @return false if there is nothing to do now
      */
     boolean advance(Path file, @Nullable Step own) {
@@ -249,7 +249,8 @@ final class BatchBuilder {
         try {
             if (!transaction.history.isComplete()
                     || current.runner().run(transaction.history.replay(), null).hasFailure()) {
-                // Respond with LOST: the caller then replays the transaction itself, which reports any conflict.
+                // The leader could not replay the transaction. Respond with LOST, so that the caller replays it and
+                // reports any conflict.
                 abort(transaction, Step.LOST);
             }
         } catch (StepRunner.Suspended e) {
@@ -299,8 +300,8 @@ final class BatchBuilder {
 
     /**
      * Adds a step's statements and results to the history that the leader replays after a suspension. The caller does
-     * not learn of that replay. The history therefore records every rowid as seen by the caller, which requires the
-     * replay to produce the same rowids.
+     * not learn of that replay. It may already have used any rowid that it received, so the history marks every rowid
+     * as seen. The replay must then produce the same rowids.
      */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
         int executed = 0;

@@ -41,7 +41,8 @@ final class BatchProposer {
 
     /** {@return a future that completes when the transactions have their responses} */
     CompletableFuture<?> propose(OpenBatch batch) {
-        // Extend the deadline in proportion to the execution time: applying a batch takes about as long.
+        // Applying a batch takes about as long as executing it did, so extend the deadline by a multiple of the
+        // execution time.
         Duration deadline = cluster.link().callDeadline().plusNanos(4 * (System.nanoTime() - batch.startNanos));
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         Runnable send = () -> {
@@ -72,7 +73,7 @@ final class BatchProposer {
         return done;
     }
 
-    /** The command that would have made the batch take effect was not proposed. */
+    /** A batch failed before its last command was proposed, so the batch cannot take effect. */
     private static final class NotProposed extends Exception {
         private static final long serialVersionUID = 1L;
 

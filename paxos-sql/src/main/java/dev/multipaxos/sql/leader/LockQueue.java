@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The transactions that wait for the write lock, in order of arrival. Guarded by the sequencer's mutex. */
+/**
+ * The transactions that wait for the write lock, in order of arrival. Guarded by the mutex of the {@link Sequencer}.
+ */
 final class LockQueue {
     private static final int REMEMBERED = 1_024;
     private static final long UPGRADE_WAIT_MILLIS = 5_000;
@@ -63,7 +65,9 @@ final class LockQueue {
         byCaller.remove(holder.caller());
     }
 
-    /** Ends a transaction. If its caller is idle, the caller's next step gets the response. */
+    /**
+     * Ends a transaction. If none of its steps is waiting for a response, a failure is kept for the caller's next step.
+     */
     void end(Transaction transaction, Response response) {
         byCaller.remove(transaction.caller());
         waiting.remove(transaction);

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** The transactions that the leader has executed on top of the last applied batch. Guarded by the sequencer's mutex. */
+/**
+ * The transactions that the leader has executed on top of the last applied batch. Guarded by the mutex of the {@link
+ * Sequencer}.
+ */
 final class OpenBatch {
     /** How long further transactions may join a batch after its first transaction has asked to commit. */
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * top of, is still the last applied one.
  *
  * <p>The work is done under one mutex, by the thread {@code paxos-sql-leader} or by a local caller that would otherwise
- * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. If the sequencer
- * is still building a batch at that moment, another member's batch must have been chosen (committed), and the
- * unfinished batch is discarded.
+ * wait. SQLite has one writer, so the apply thread, which applies the replicated log, takes over the database for each
+ * slot that writes. If the sequencer is still building a batch at that moment, another member's batch must have been
+ * chosen (committed), and the unfinished batch is discarded.
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
@@ -127,7 +127,7 @@ public final class Sequencer implements AutoCloseable {
     /**
      * Works until nothing is left to do, or until the calling thread's own step has its response.
      *
-     * @return whether the sequencer's thread should continue
+     * @return whether work remains, for which the calling thread must wake the sequencer's thread
      */
     private boolean drive(@Nullable Step own) {
         Cluster node = cluster;
@@ -215,7 +215,8 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * Pauses execution, without blocking, until a future completes. If it fails, execution resumes at the next tick.
+     * Pauses execution, without blocking, until a future completes. If the future fails, execution resumes when the
+     * sequencer's thread next wakes up.
      */
     private void await(CompletableFuture<?> future) {
         inFlight = future;

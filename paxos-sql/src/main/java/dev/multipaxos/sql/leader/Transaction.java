@@ -6,7 +6,7 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction that waits for the write lock or holds it. Guarded by the sequencer's mutex. */
+/** A transaction that waits for the write lock or holds it. Guarded by the mutex of the {@link Sequencer}. */
 final class Transaction {
     final Write first;
 

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the results of slots (positions in the replicated log) in the open database. A SQLite transaction holds one or
- * more complete slots, with the last slot's number and the library's entries (the key-value state that the node keeps
- * for itself). A crash therefore rolls back only complete slots, which are then executed again.
+ * more complete slots. It also stores the last slot's number and the library's entries (the key-value state that the
+ * node keeps for itself). A crash therefore rolls back only complete slots, which are then executed again.
  *
  * <p>SQLite has one writer, so for each SQLite transaction this class takes the database from the {@link Sequencer},
- * which executes the application's transactions on the leader. If a slot changes no rows, the sequencer is not
- * interrupted. Such a slot may instead be stored with a later slot. Until then it is not durable and stays in the
- * journal (the node's write-ahead log). Owned by the apply thread.
+ * which executes the application's transactions on the leader. A slot that changes no rows does not interrupt a busy
+ * sequencer, and is instead stored together with a later slot. Until then it is not durable and stays in the journal
+ * (the node's write-ahead log). Owned by the apply thread.
  */
 final class SlotStore implements AutoCloseable {
     private final DatabaseFiles files;
@@ -46,7 +46,8 @@ final class SlotStore implements AutoCloseable {
     private OpenDatabase database;
     private long slot; // the last executed slot
     private boolean writing; // whether a SQLite transaction is open
-    private boolean upgrading; // whether it has the upgrade to command format 2
+    // whether that transaction upgrades the database to command format 2
+    private boolean upgrading;
 
     /**
      * Opens or creates the database. {@link #recover} must follow.
@@ -89,8 +90,8 @@ final class SlotStore implements AutoCloseable {
     }
 
     /**
-     * Makes the stored slots durable, because the journal may be truncated up to them, and then lets the sequencer use
-     * the database.
+     * Makes the stored slots durable, and then lets the sequencer use the database. They must be durable because the
+     * node may now delete them from its journal.
      */
     void recover() throws IOException {
         checkpoints.checkpoint();

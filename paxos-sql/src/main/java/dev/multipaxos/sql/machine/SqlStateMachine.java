@@ -97,8 +97,8 @@ public final class SqlStateMachine
     }
 
     /**
-     * Passes the requests of the thread that runs SQLite's checkpoints to the apply thread. If a request fails, the
-     * checkpoint thread repeats it.
+     * Forwards requests from the checkpoint thread, which runs SQLite's checkpoints, to the apply thread. If a request
+     * fails, the checkpoint thread repeats it.
      */
     private final class Wakeups implements Checkpoints.Listener {
         @Override

@@ -218,8 +218,8 @@ public final class Session implements AutoCloseable {
                     || !STATEMENT_ERRORS.contains(e.kind())) {
                 throw e;
             }
-            // One statement's failure has rolled back the others, which auto-commit mode should keep. Retry each half,
-            // so that the statements before the failing one commit.
+            // One statement's failure has rolled back all of them, but in auto-commit mode the statements before it
+            // must commit. Split the list in half, and retry each half in order.
             executeWrites(writes.subList(0, writes.size() / 2), results);
             executeWrites(writes.subList(writes.size() / 2, writes.size()), results);
         }
@@ -510,8 +510,8 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                // Ignore an idle timeout: only a transaction that started on committed state can reach that timeout, so
-                // its reads need no confirmation.
+                // Ignore an idle timeout. The leader lets a transaction idle that long only if it did not start on top
+                // of unreplicated changes, so its reads need no confirmation.
                 if (e.kind() != Failure.Kind.IDLE) {
                     throw e;
                 }

@@ -151,7 +151,7 @@ public final class Connections {
         return failure instanceof SQLiteException of ? of.getResultCode().code & 0xff : failure.getErrorCode() & 0xff;
     }
 
-    /** {@return {@link #says}, shortened: SQLite quotes values of any length in some messages} */
+    /** {@return a shortened form of {@link #says}} SQLite quotes values of any length in some messages. */
     public static String saysBriefly(SQLException failure) {
         String message = says(failure);
         return message.length() > MESSAGE_CHARS ? message.substring(0, MESSAGE_CHARS) + "…" : message;

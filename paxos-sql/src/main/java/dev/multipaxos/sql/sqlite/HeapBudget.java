@@ -18,7 +18,8 @@ public final class HeapBudget {
     private static final int CELL_BYTES = 80; // for the objects around a value
     private static final int ROW_BYTES = 100;
     private static final int STEP_BYTES = 400; // for the objects that record a changed row
-    private static final int SEPARATOR_BYTES = 160; // for the tokens on both sides of a separator
+    // The heap that parsing needs for each space or punctuation character in a statement.
+    private static final int SEPARATOR_BYTES = 160;
 
     private final long maxBytes;
     private final int maxValueBytes;

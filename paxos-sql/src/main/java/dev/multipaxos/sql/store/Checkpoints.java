@@ -56,7 +56,8 @@ public final class Checkpoints {
     private volatile long durable;
     private volatile boolean isLong; // whether the WAL should be truncated
     private volatile boolean closed;
-    private volatile Path file; // Checkpoints hold this object's lock, so the file cannot change during one.
+    // The database file. It cannot change during a checkpoint, which holds this object's lock.
+    private volatile Path file;
     private volatile boolean warned; // whether the last checkpoint has failed
     private int deferrals; // owned by the apply thread
 

@@ -62,7 +62,10 @@ public final class Readers {
         private @Nullable Reader reader;
         private boolean closed;
 
-        /** Begins the reader. This may be called again if the leader's read lease expired during the first call. */
+        /**
+         * Begins the reader. The node calls this again if the leader's read lease expired during the first call; the
+         * first reader is then closed.
+         */
         public synchronized Reader by(Readers readers) {
             if (reader != null) {
                 reader.close();

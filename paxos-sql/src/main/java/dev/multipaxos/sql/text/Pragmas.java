@@ -71,7 +71,7 @@ public final class Pragmas {
         } else if (flag(statement, value).equals("0")
                 && Set.of("case_sensitive_like", "ignore_check_constraints", "writable_schema", "query_only")
                         .contains(name)) {
-            // OFF is already the default, so run a harmless pragma instead.
+            // These settings are already off, so there is nothing to change. Run a harmless pragma instead.
             return query("PRAGMA shrink_memory");
         }
         throw unsupported(statement);

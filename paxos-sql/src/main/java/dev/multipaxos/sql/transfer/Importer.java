@@ -32,7 +32,7 @@ public final class Importer implements CopyTarget {
             .setDigest(MigrationScript.digestOf(List.of()))
             .build();
 
-    /** The limit for waiting for another member's import, and for building an index. */
+    /** How long to wait for another member's import, and how long a statement such as CREATE INDEX may run. */
     private static final Duration TIMEOUT = Duration.ofDays(1);
 
     /**

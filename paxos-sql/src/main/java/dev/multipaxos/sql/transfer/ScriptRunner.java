@@ -22,7 +22,10 @@ import java.util.Set;
  * trip. One thread uses an instance.
  */
 public final class ScriptRunner {
-    /** The size at which a batch is sent. A session splits only larger requests, so a batch is one round trip. */
+    /**
+     * The size at which a batch of writes is sent. It is below the size at which a session splits a request, so a batch
+     * takes one round trip.
+     */
     private static final int BATCH_BYTES = 300_000;
 
     private static final int NESTING_MAX = 25;
@@ -221,8 +224,8 @@ public final class ScriptRunner {
     }
 
     /**
-     * A statement as it was written. Parsing may rewrite a statement, and the server parses it too, so the original
-     * text is sent to avoid a second rewrite.
+     * A statement as it was written. Parsing may rewrite a statement. The server parses the statement again, so it must
+     * receive the original text, or it would rewrite the statement twice.
      */
     private record Checked(String text, ParsedStatement.Kind kind) {}
 

@@ -90,14 +90,16 @@ class ApplyErrorsTest {
         assertThatReplayAgrees();
     }
 
+    /** Members could delete the inserted rows in different orders, so the delete must conflict instead. */
     @Test
-    void a_recursive_cascade_conflicts_with_concurrent_inserts_if_its_order_can_differ_between_members() {
+    void a_recursive_cascade_conflicts_with_concurrent_inserts() {
         createVersions("TEXT");
         Commit delete = trial("DELETE FROM version WHERE id = '1'");
         insertChain();
         assertThat(apply(delete).getConflict()).isEqualTo("something in version has changed");
     }
 
+    /** The delete sets the child row's foreign key to NULL, and the index expression fails for NULL. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

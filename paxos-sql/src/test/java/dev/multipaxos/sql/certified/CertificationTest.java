@@ -19,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests conflicts in command format 1 (the older protocol). In that format, a transaction first runs speculatively on
- * one member, and its changes are then applied from the log. These tests change its rows between the two steps.
+ * one member, and its changes are then applied from the log. These tests change the transaction's rows between the two
+ * steps. A transaction that calls {@code relyOn} for a table also conflicts with any other change to that table.
  */
 class CertificationTest {
     private final List<List<Request>> log = new ArrayList<>();
@@ -48,8 +49,9 @@ class CertificationTest {
         return member.catchUp().get(0);
     }
 
+    /** The child row is inserted only after the speculative run of the delete. */
     @Test
-    void a_cascading_delete_of_a_concurrently_inserted_child_marks_the_child_table_as_changed() {
+    void a_cascading_delete_marks_the_child_table_as_changed() {
         Rehearsed<Long> removing = member.rehearse(sql -> sql.update("DELETE FROM parent WHERE id = 1"));
         member.transactInFormat1(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
         Rehearsed<Long> relying = member.rehearse(sql -> {
@@ -137,7 +139,7 @@ class CertificationTest {
     @Test
     void a_transaction_that_ran_against_an_older_schema_conflicts() {
         Rehearsed<Long> old = member.rehearse(sql -> sql.update("INSERT INTO t VALUES(3, 3)"));
-        // Creating table a changes the number of table t.
+        // Commands refer to tables by number, and creating table a changes the number of table t.
         member.migrateInFormat1("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)");
         assertThat(execute(old).getConflict()).isEqualTo("the schema has changed");
         assertThat(member.query("SELECT id FROM a")).isEmpty();

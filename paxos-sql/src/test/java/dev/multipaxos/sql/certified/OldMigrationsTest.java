@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests migrations that can occur in logs written by earlier versions, and whose outcome must never change. */
+/**
+ * Tests migrations that can occur in logs written by earlier versions, and whose outcome must never change. Log time is
+ * the timestamp in the log. In these tests it lies decades in the past, so a replay must not use the real clock.
+ */
 class OldMigrationsTest {
     private static final String TABLE = "CREATE TABLE Offer(id INTEGER PRIMARY KEY, ends TEXT)";
 

@@ -46,8 +46,9 @@ class BackupExportTest {
     @TempDir
     private Path directory;
 
+    /** A remote client makes the import and the first export. The backup is encrypted. */
     @Test
-    void a_remote_export_and_the_export_of_an_encrypted_backup_equal_a_remotely_imported_file() throws Exception {
+    void an_imported_file_is_reproduced_by_an_export_and_by_the_export_of_a_backup() throws Exception {
         Path source = PlainSqlite.create(directory.resolve("source"), ImportExportTest.AWKWARD);
         Map<String, List<String>> expected = PlainSqlite.content(source);
         Path exports = Files.createDirectory(directory.resolve("exports"));
@@ -89,7 +90,7 @@ class BackupExportTest {
     }
 
     @Test
-    void the_backup_of_a_cluster_with_its_own_limits_and_group_is_exported_with_these_settings() throws Exception {
+    void a_backup_with_custom_limits_and_group_is_exported_if_given_these_settings() throws Exception {
         Limits limits = Limits.defaults().withValueBytes(2 << 20);
         String address = freeAddress();
         try (SqlDatabase member = SqlDatabase.builder(directory.resolve("member"))

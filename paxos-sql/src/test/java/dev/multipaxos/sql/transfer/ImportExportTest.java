@@ -68,8 +68,9 @@ class ImportExportTest {
         return PlainSqlite.create(Files.createTempDirectory(directory, "source").resolve("my ?#% file.db"), script);
     }
 
+    /** Every member, and an export, must then have exactly the content of the file. */
     @Test
-    void members_that_import_concurrently_get_one_exact_copy_which_an_export_returns() throws Exception {
+    void concurrent_imports_on_all_members_import_the_file_once() throws Exception {
         Path source = source("PRAGMA journal_mode = WAL;" + AWKWARD + MANY_ROWS);
         Map<String, List<String>> expected = PlainSqlite.content(source);
         byte[] before = Files.readAllBytes(source);

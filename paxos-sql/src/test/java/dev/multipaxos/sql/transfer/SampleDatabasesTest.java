@@ -21,6 +21,7 @@ class SampleDatabasesTest {
     private static final Path SAMPLES =
             Path.of(System.getProperty("sqlite.samples", "../../shared/data/sqlite-samples"));
 
+    /** Compares plain SQLite with the database of every member, and with an export. */
     @ParameterizedTest
     @CsvSource({
         "chinook/Chinook_Sqlite.sql, PlaylistTrack, 8715",
@@ -28,7 +29,7 @@ class SampleDatabasesTest {
         "chinook/chinook.dump.sql, InvoiceLine, 2240",
         "sakila/sqlite-sakila-schema.sql, rental, 0"
     })
-    void a_sample_loads_unchanged_and_equals_plain_sqlite_on_every_member_and_in_an_export(
+    void a_sample_script_gives_the_same_database_as_in_plain_sqlite(
             String name, String table, int rows, @TempDir Path directory) throws Exception {
         Path script = SAMPLES.resolve(name);
         assumeTrue(Files.exists(script), script + " is missing: set -Dsqlite.samples=DIRECTORY");

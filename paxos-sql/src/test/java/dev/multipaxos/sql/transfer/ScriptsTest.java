@@ -102,7 +102,7 @@ class ScriptsTest {
     }
 
     @Test
-    void dot_commands_read_files_stop_the_script_or_are_refused_by_name() throws IOException {
+    void supported_dot_commands_run_and_an_unsupported_one_is_refused() throws IOException {
         Path other = Files.writeString(directory.resolve("other file.sql"), "INSERT INTO t VALUES(1)");
         run(".mode box\nCREATE TABLE t(n);\n.read '" + other + "'\nSELECT * FROM t;\n.quit\nDROP TABLE t;");
         assertThatThrownBy(() -> run("INSERT INTO t VALUES(2);\n.import a.csv t\nDROP TABLE t;"))
@@ -114,7 +114,7 @@ class ScriptsTest {
     }
 
     @Test
-    void unreadable_input_is_reported_with_its_line_after_the_statements_before_it() throws IOException {
+    void unreadable_input_is_reported_with_its_line_and_earlier_statements_take_effect() throws IOException {
         Path latin = Files.writeString(
                 directory.resolve("latin.sql"),
                 "CREATE TABLE t(n);\nINSERT INTO t\nVALUES('café');",
