@@ -70,8 +70,8 @@ public final class FileStorage implements DurableStorage {
     public static final int SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 
     /**
-     * The maximum combined size of a record's head and body, 512 MiB. A record that exceeds the segment size gets a
-     * segment of its own.
+     * The maximum size of a record's content (its head and body together), 512 MiB. A record that exceeds the segment
+     * size gets a segment of its own.
      */
     public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
@@ -301,7 +301,8 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException e) {
             throw named(e, disk.describe(""));
         } finally {
-            if (!done) { // This covers every exception and error.
+            // Opening has failed with an exception or an error.
+            if (!done) {
                 close();
             }
         }
@@ -359,7 +360,8 @@ public final class FileStorage implements DurableStorage {
             gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
-            // The error FOREIGN is not a permanent failure, so the storage may be opened again.
+            // The error FOREIGN (the directory belongs to another node or cluster) is not a permanent failure, so the
+            // storage may be opened again.
             if (why.code() != StorageException.Code.FOREIGN) {
                 failure = why;
             }
@@ -515,7 +517,10 @@ public final class FileStorage implements DurableStorage {
         return opened(directory).manifest().trim(group).upTo();
     }
 
-    /** A simulated storage has no clock, so it reloads its keys only when it starts a new file, or on request. */
+    /**
+     * Periodically reloads the encryption keys. A simulated storage has no clock, so it reloads its keys only when it
+     * starts a new file, or on request.
+     */
     private void pollKeys() {
         if (background == null) {
             keys.poll();

@@ -109,6 +109,7 @@ class DamagedJournalTest extends SmallSegments {
         assertThat(restart()).containsExactly(Stored.of(1, 1, 3_000));
     }
 
+    /** A batch header repeats the groups and slots of the previous batch, in case that batch's header is lost. */
     @Test
     void a_batch_that_exactly_fills_its_segment_still_describes_the_previous_batch() throws Exception {
         write(1, 1);
@@ -124,7 +125,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void a_lost_batch_causes_one_report_per_group_that_contains_the_slot_range_and_the_last_promise() throws Exception {
+    void a_lost_batch_is_reported_once_per_group_with_its_slots_and_last_promise() throws Exception {
         int[] groups = new SplittableRandom(1).ints(33, 1, Integer.MAX_VALUE).toArray();
         for (int round = 1; round <= 2; round++) {
             for (int i = 0; i < groups.length; i++) {

@@ -233,6 +233,7 @@ class InspectionTest extends SmallSegments {
         header.putInt(80, (int) crc.getValue());
     }
 
+    /** Recovery copies the journal's last records to a new segment, which has a temporary name at first. */
     @Test
     void a_tail_copy_that_is_not_yet_renamed_is_read_as_its_segment() throws Exception {
         write(1, 1);

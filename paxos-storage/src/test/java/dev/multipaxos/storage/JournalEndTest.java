@@ -84,8 +84,9 @@ class JournalEndTest {
         assertThat(Fixture.contents(disk)).isEqualTo(batch);
     }
 
+    /** Each group in a batch needs an entry in the batch header, and that space must be counted too. */
     @Test
-    void a_group_added_to_a_batch_at_the_end_of_a_segment_also_needs_space_in_the_batch_header() throws Exception {
+    void a_batch_that_barely_fits_into_its_segment_is_recovered() throws Exception {
         long heads = RecordLayout.headerLength(0) + RecordLayout.headerLength(2) + 2 * RecordLayout.length(0);
         int fitting = (int) (Fixture.SEGMENT_BYTES - SegmentHeader.BYTES - heads);
         for (int bytes = fitting - 8; bytes <= fitting + 16; bytes += 8) {

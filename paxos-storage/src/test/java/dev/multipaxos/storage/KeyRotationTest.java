@@ -67,6 +67,7 @@ class KeyRotationTest {
         }
     }
 
+    /** At startup, recovery copies the last records to a new segment, and they stay unencrypted there. */
     @Test
     void plaintext_copied_into_an_encrypted_segment_at_startup_is_reported_and_refused() throws Exception {
         try (FileStorage storage = started(Fixture.on(disk))) {

@@ -94,7 +94,7 @@ class KeyringTest {
     }
 
     @Test
-    void the_key_for_the_next_segment_is_requested_before_the_rotation() throws Exception {
+    void the_key_for_the_next_segment_is_requested_before_that_segment_is_needed() throws Exception {
         try (FileStorage storage = FileStorage.on(disk, background::add, disk.ids::nextLong)
                 .withSegmentBytes(SEGMENT_BYTES)
                 .withKeys(keys)) {
@@ -110,6 +110,7 @@ class KeyringTest {
         }
     }
 
+    /** A segment header has a second key id if recovery has copied encrypted records into the segment. */
     @Test
     void the_longest_key_id_fits_into_a_header_twice() throws Exception {
         Keys longest = new Keys("k".repeat(Encryption.ID_BYTES_MAX));

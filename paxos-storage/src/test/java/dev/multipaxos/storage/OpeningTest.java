@@ -79,7 +79,8 @@ class OpeningTest {
     }
 
     /**
-     * If the last segment is encrypted, a restart always continues in a new segment, even if the old segment is empty.
+     * If the last segment is encrypted, a restart always continues in a new segment. Here the old segment is empty, so
+     * both segments start at the same journal position.
      */
     @Test
     void a_stale_manifest_is_detected_even_if_the_omitted_segment_starts_at_the_same_position() throws Exception {

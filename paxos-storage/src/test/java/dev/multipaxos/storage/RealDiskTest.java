@@ -66,7 +66,7 @@ class RealDiskTest {
             }
             assertThat(segmentSizes()).containsExactlyInAnyOrder(8L << 20, (long) segmentBytes);
         }
-        // The last batch has no mark after it, so recovery copies it to a new segment.
+        // The last batch is not yet marked as durable, so recovery copies it to a new segment.
         try (FileStorage storage = FileStorage.at(temp).withSegmentBytes(segmentBytes)) {
             assertThat(Fixture.start(storage)).isEqualTo(written);
             assertThat(segmentSizes())

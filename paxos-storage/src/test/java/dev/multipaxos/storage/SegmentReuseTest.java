@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which trimmed segments are reused, and that their old content is never mistaken for new records. */
+/**
+ * Tests which trimmed segments are reused, and that their old content is never mistaken for new records. A spare is a
+ * file that is ready to become the next segment.
+ */
 class SegmentReuseTest extends SmallSegments {
     @Test
     void trimmed_segments_are_reused_as_the_next_segments() throws Exception {
@@ -186,9 +189,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1. In a reused file, such records write the same bytes to a sector again.
-     * {@link MemoryDisk} skips an unchanged sector. If an earlier fsync of that sector failed, the data therefore never
-     * reaches the disk, which exposes the unsafe reuse.
+     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed.
+     * They write the same bytes to a sector again, and {@link MemoryDisk} skips an unchanged sector, so the data never
+     * reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -298,7 +301,7 @@ class SegmentReuseTest extends SmallSegments {
 
     /**
      * If bytes resemble a batch header, recovery computes their CRC. To do so, it reads as many bytes as the supposed
-     * header declares as its length.
+     * header declares as its length. Many such headers could therefore make a start very slow.
      */
     @Tag("long")
     @ParameterizedTest

@@ -73,7 +73,7 @@ class SmallVolumeTest {
 
     /** Another program may fill the volume between two free-space checks, while many records are in flight. */
     @Test
-    void a_storage_can_write_a_segment_and_reopen_whenever_another_program_fills_the_volume() throws StorageException {
+    void a_storage_can_still_write_and_reopen_after_another_program_fills_the_volume() throws StorageException {
         for (int before = 0; before < 25; before++) {
             MemoryDisk volume = new MemoryDisk();
             volume.volume = 8 * SEGMENT_BYTES;

@@ -143,6 +143,9 @@ class SnapshotLifecycleTest {
         assertThat(store().hasFailed(1)).isFalse();
     }
 
+    /**
+     * Starting a new snapshot deletes the unverified one to free space, so a verified one must remain as the fallback.
+     */
     @Test
     void a_new_snapshot_replaces_an_unverified_snapshot_only_if_a_verified_snapshot_is_known_to_be_intact()
             throws Exception {
@@ -167,11 +170,13 @@ class SnapshotLifecycleTest {
         assertThat(disk.openFiles).isZero();
     }
 
-    /** The sizes are from "Snapshot file" in docs/internals/storage.md. */
+    /**
+     * The file has no empty last chunk. Reading it completely must still prove it intact, so that the older snapshot is
+     * deleted. The sizes are from "Snapshot file" in docs/internals/storage.md.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void a_snapshot_of_full_chunks_has_no_extra_chunk_and_replaces_an_older_one_once_it_is_read(int chunks)
-            throws Exception {
+    void a_snapshot_that_ends_at_a_chunk_boundary_has_no_extra_chunk(int chunks) throws Exception {
         commitVerified(4);
         String older = files(disk).get(0);
         byte[] bytes = disk.bytes(older).clone();

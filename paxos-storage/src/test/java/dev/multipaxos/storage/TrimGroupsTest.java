@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests which segments are retained when several groups are trimmed together, or when one group is trimmed repeatedly.
- * A group is <i>copied</i> by appending all records that it still needs again.
+ * To <i>copy</i> a group means to append a new copy of each record that the group still needs.
  */
 class TrimGroupsTest extends SmallSegments {
     private long start(int segment) throws IOException {
@@ -69,7 +69,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void a_multi_group_trim_keeps_exactly_the_bytes_that_it_requests_and_overrides_earlier_requests() throws Exception {
+    void the_keep_bytes_of_a_multi_group_trim_apply_exactly_and_override_earlier_values() throws Exception {
         write(1, 5);
         long behindTheFirst = storage.durablePosition() - start(1);
         storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);

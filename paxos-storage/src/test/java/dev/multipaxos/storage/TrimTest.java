@@ -91,6 +91,9 @@ class TrimTest extends SmallSegments {
         assertThat(disk.journals().stream().filter(left::contains)).hasSize(1);
     }
 
+    /**
+     * Restores an old manifest that omits a newer segment, and then puts the current manifest into an old directory.
+     */
     @Test
     void an_unlisted_segment_is_deleted_if_it_is_older_than_the_manifest_and_fails_the_start_if_it_is_newer()
             throws Exception {

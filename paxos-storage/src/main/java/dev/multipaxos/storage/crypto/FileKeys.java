@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records which keys each segment and snapshot uses, from the creation of the file until it is deleted. A snapshot is
- * recorded under its temporary name, because that name never changes. The actual file name changes with the snapshot's
- * verification state ({@code SnapshotName.Kind}). Thread-safe.
+ * recorded under its temporary name, because that name stays the same for the snapshot's whole life. The actual file
+ * name changes with the snapshot's verification state ({@code SnapshotName.Kind}). Thread-safe.
  */
 public final class FileKeys {
 

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>Data is never encrypted directly with a key that the application supplies. Each file has its own key, which is
  * derived from the application's key and 32 random bytes in the file's header. Only the process that created a file
  * encrypts with that file's key. Nonces are therefore unique as long as a run encrypts each position in a file only
- * once. A nonce cannot be reused after a crash, or when a node is started on a copy of the directory
+ * once. Neither a crash nor starting a node on a copy of the directory can cause a nonce to be reused
  * (docs/decisions/0042-each-file-has-a-key-of-its-own.md).
  *
  * <p>Thread-safe.

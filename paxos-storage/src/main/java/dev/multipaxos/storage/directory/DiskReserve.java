@@ -160,7 +160,8 @@ public final class DiskReserve implements SpareSpace {
     }
 
     /**
-     * Turns the reserve into a segment, and releases the space for the manifest that will list that segment.
+     * Turns the reserve into a segment. A part of its space is released, so that the manifest can be rewritten to list
+     * that segment.
      *
      * @param name the name of the segment
      * @param bytesMin the minimum size of the segment

@@ -103,8 +103,9 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * {@return whether the reserve must be extended to its full size} Recovery may have to copy the journal's tail into
-     * the reserve. Once the journal is long, its tail may not fit into a minimal reserve.
+     * {@return whether the reserve must be extended to its full size} On a full disk, recovery may have to copy the
+     * journal's last records (its tail) into the reserve. Once the journal is long, its tail may not fit into a minimal
+     * reserve.
      */
     public boolean needsWholeReserve(long journalBytes) {
         return journalBytes > DiskReserve.MINIMAL_SEGMENT_BYTES / 2 && !diskReserve.isWhole();
@@ -203,7 +204,7 @@ public final class SegmentPreallocator {
     private void makeReserve() {
         boolean done = diskReserve.isWhole();
         try {
-            if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // Metadata files need space meanwhile.
+            if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // Leave space for the metadata files.
                 diskReserve.make(() -> closing);
                 done = true;
             }

@@ -88,7 +88,8 @@ final class DirectFile implements DiskFile {
             read(ByteBuffer.allocate(1), 0);
             return false;
         } catch (IOException e) {
-            // If the cause is an unreadable first block rather than direct I/O, a buffered read will fail too.
+            // The cause may be an unreadable first block rather than direct I/O. That error is not lost, because the
+            // buffered read that follows fails too.
             return true;
         }
     }

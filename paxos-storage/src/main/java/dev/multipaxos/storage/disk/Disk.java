@@ -72,8 +72,8 @@ public interface Disk {
     }
 
     /**
-     * Opens a second handle for appending whole pages to a file without the page cache. Pages in the cache would have
-     * to be evicted again by the journal's own direct writes.
+     * Opens a second handle for appending whole pages to a file without the page cache. Caching these pages would be
+     * wasteful, because the journal's direct writes would have to evict them again.
      *
      * @param name the file, which must consist of one or more whole pages that are already synced
      * @return the handle, or null if the file must be written through the page cache

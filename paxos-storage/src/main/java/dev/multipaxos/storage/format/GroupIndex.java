@@ -22,7 +22,9 @@ final class GroupIndex {
     private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
     private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
 
-    private int firstUncopied; // Needed records in the segments before this one have been copied to later segments.
+    // The group no longer needs the segments before this one, because its records in them were copied to later
+    // segments.
+    private int firstUncopied;
 
     void copiedBefore(int inSegment) {
         firstUncopied = Math.max(firstUncopied, inSegment);

@@ -46,7 +46,7 @@ public final class SegmentScan {
         readBuffer.mustHaveRead(from);
     }
 
-    /** Declares that only records ending before this offset will be read. */
+    /** Limits read-ahead: the caller will read only records that end before this offset. */
     public void endsAt(long place) {
         readBuffer.endsAt(place);
     }

@@ -19,12 +19,14 @@ public final class SlotIndex {
     static final int BLOCK_BYTES = 64 * 1024;
 
     private final List<Segment> segments = new ArrayList<>();
-    private int segmentsGone; // The number of the first segment.
+    // The count of dropped segments, and thus the number of the first remaining one.
+    private int segmentsGone;
     private final Map<Integer, GroupIndex> groups = new HashMap<>();
 
     // One entry per block.
     private int blocks;
-    private int blocksGone; // The number of the first block.
+    // The count of dropped blocks, and thus the number of the first remaining one.
+    private int blocksGone;
     private int[] segment = new int[64];
     private int[] start = new int[64];
     private int[] end = new int[64];

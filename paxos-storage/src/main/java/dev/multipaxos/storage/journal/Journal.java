@@ -105,7 +105,7 @@ public final class Journal {
         if (batch.bytesWith(group, length(bodyBytes)) > remainingBytes()) {
             sync();
             if (batch.bytesWith(group, length(bodyBytes)) > remainingBytes()) {
-                // The next segment may be encrypted.
+                // Allow for an authentication tag even if this segment has none, because the next one may be encrypted.
                 int tag = directory.keyring().isUsed() ? ContentCipher.TAG_BYTES : 0;
                 rotate(batch.bytesWith(group, RecordLayout.length(bodyBytes + tag)));
             }

@@ -81,7 +81,7 @@ public final class JournalReader {
             if (selection.slotTo() >= slotTo) {
                 break;
             }
-            // The blocks' slot ranges include these slots, but the blocks hold no records for them.
+            // The index is coarse, and the selected blocks hold no records for these slots. Continue after them.
             from = selection.slotTo() + 1;
         }
         return slotFrom - 1;

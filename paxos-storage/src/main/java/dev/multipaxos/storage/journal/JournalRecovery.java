@@ -273,8 +273,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Fails if a batch's boot count (the number of the run that wrote it) shows that the manifest is an old copy. The
-     * scan for boot counts that ran when the directory was opened may have missed such a batch.
+     * Fails if a batch's boot count (the number of the run that wrote it) is so high that the manifest must be an old
+     * copy. Opening the directory has already scanned for boot counts, but that scan may have missed this batch.
      */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
@@ -285,8 +285,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Skips a batch whose header is lost. The only other copy of the lost header's group summaries is in the header of
-     * the batch that immediately follows.
+     * Skips a batch whose header is lost. The header listed the batch's groups and slots. The only other copy of that
+     * list is in the header of the next batch.
      */
     private long skipLostHeader(SegmentScan scan, long start, long limit) throws IOException {
         long end = scan.nextBatchHeader(start + 8, limit);
@@ -368,7 +368,9 @@ public final class JournalRecovery {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
             }
-            force(segment); // The journal position is about to be reported, and must never decrease afterwards.
+            // Sync first, because the end position is about to be reported as durable, and must never decrease
+            // afterwards.
+            force(segment);
             return new Journal.End(segment, (int) end, crc, batch, marks, mark, false);
         }
         return moved(segment, scan, from, end);
@@ -391,8 +393,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Returns whether the page cache, like the disk, shows no data after the end of the records. If so, no write has
-     * failed there.
+     * Returns whether the page cache, like the disk, shows no data after the end of the records. Data that is only in
+     * the cache would be the remains of a failed write.
      */
     private boolean isUnused(Segment segment, long end, long limit) throws IOException {
         try (DiskFile cached = disk.open(segment.name, false)) {

@@ -103,8 +103,9 @@ public final class Trimmer {
     }
 
     /**
-     * A recycled file keeps its old content after the new records. If the storage has encryption keys, that old content
-     * must not be plaintext, so an unencrypted segment is not recycled.
+     * Returns whether a segment's file may be reused for a new segment. A reused file keeps the old content that the
+     * new records have not overwritten. If the storage has encryption keys, that content must not be plaintext, so an
+     * unencrypted segment is not reused.
      */
     private boolean mayBeRecycled(Segment segment) {
         return !directory.keyring().isUsed() || segment.header.keys().own() != null;

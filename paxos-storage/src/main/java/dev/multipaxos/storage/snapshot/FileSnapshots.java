@@ -166,7 +166,8 @@ public final class FileSnapshots implements SnapshotStore {
         SnapshotName name = writer.name();
         Stored original = writer.original();
         if (original != null && (original.unwanted || original.name.kind() != name.kind() || !id.equals(original.id))) {
-            discard(writer); // The original has changed while it was being copied.
+            // This is a re-encrypted copy, and its original has changed in the meantime.
+            discard(writer);
             return;
         }
         disk.rename(name.unfinishedFile(), name.file());

@@ -27,7 +27,7 @@ final class SnapshotInspection {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
         try (DiskFile file = disk.open(name.file(), false)) {
             if (name.kind() == SnapshotName.Kind.DISMISSED
-                    || name.kind() == SnapshotName.Kind.FAILED) { // The file may have been truncated.
+                    || name.kind() == SnapshotName.Kind.FAILED) { // May be truncated to free space.
                 visitor.other(name.file(), file.size());
                 return;
             }

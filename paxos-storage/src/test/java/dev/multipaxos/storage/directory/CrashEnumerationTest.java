@@ -45,7 +45,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Crashes the storage after each operation of several workloads, and checks that it recovers from every state that the
- * crash can leave. Crashes during recovery are covered too. {@code -Dstorage.enumeration=full} tries more states.
+ * crash can leave. Crashes during recovery are covered too. A mark is a journal position that is recorded as durable.
+ * The tail is the data after the last mark, which recovery copies to a new segment. The reserve is a file that holds
+ * space for use on a full disk. {@code -Dstorage.enumeration=full} tries more states.
  */
 @Tag("long")
 class CrashEnumerationTest {
@@ -193,9 +195,8 @@ class CrashEnumerationTest {
     }
 
     /**
-     * Kills the process while it writes to a file that has been used twice before. At that time, no mark (a journal
-     * position that is recorded as durable) covers the last records. The workload then trims the segment and reuses its
-     * file once more.
+     * Kills the process while it writes to a file that has been used twice before. At that time, no mark covers the
+     * last records. The workload then trims the segment and reuses its file once more.
      */
     private static void reuseSegments(StorageRun storageRun, Slots slots) throws StorageException {
         storageRun.begin();

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests a storage with a nearly empty journal while another program repeatedly uses up all free space. The storage then
- * depends on its reserve, a file that holds space for use on a full disk.
+ * depends on its reserve, a file that holds space for use on a full disk. The reserve has a minimal size until the
+ * journal grows. The tail is the last batch of records, which recovery copies to a new segment.
  */
 class FullDiskReserveTest {
 

@@ -36,7 +36,8 @@ public final class MemoryDisk implements Disk {
     private static final class Content {
         byte[] now = new byte[0];
         byte[] forced = new byte[0];
-        byte @Nullable [] clean; // data of a failed fsync; its pages are marked clean and never written
+        // The content at a failed fsync. As on Linux, its pages count as written, so later fsyncs skip them.
+        byte @Nullable [] clean;
     }
 
     private Map<String, Content> names = new TreeMap<>();

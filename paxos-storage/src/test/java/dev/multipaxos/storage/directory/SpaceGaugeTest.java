@@ -39,7 +39,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void a_failed_preallocation_is_the_reported_reason_unless_free_space_is_below_the_threshold() throws IOException {
+    void the_reason_for_a_full_disk_is_low_free_space_or_else_a_failed_preallocation() throws IOException {
         disk.capacity = 4 * SEGMENT_BYTES;
         gauge.setSegmentBytes(SEGMENT_BYTES, false);
         gauge.segmentMade(false);

@@ -244,6 +244,7 @@ class StorageDirectoryTest {
         assertThat(disk.list()).isEqualTo(files);
     }
 
+    /** Recovery copies the journal's last records to a new segment, which has a temporary name at first. */
     @Test
     void a_tail_copy_that_the_manifest_lists_gets_its_final_name() throws Exception {
         MemoryDisk disk = used();

@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 /** Tests the index that locates the slots of one group. */
 class GroupIndexTest {
 
-    /** A new leader proposes old slots again, so a later block (indexed part of the journal) may have lower slots. */
+    /**
+     * The index divides the journal into blocks. A later block may have lower slots, because a new leader proposes old
+     * slots again.
+     */
     @Test
     void blocks_that_remain_after_a_trim_keep_their_slot_ranges() {
         GroupIndex index = new GroupIndex();

@@ -25,7 +25,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how recovery distinguishes the end of the journal from corruption. */
+/**
+ * Tests how recovery distinguishes the end of the journal from corruption. It relies on marks, which are stored journal
+ * positions below which all data is known to be durable.
+ */
 class RecoveryTest {
     private static final List<List<Stored>> BATCHES = List.of(
             List.of(Stored.of(1, 1, 40)),
@@ -59,7 +62,7 @@ class RecoveryTest {
 
     /**
      * A segment's full size is durable before the segment is used, so a shorter file has lost data. The lost data may
-     * include marks, which are the stored journal positions that show which records were durable.
+     * include the marks that show which records were durable.
      */
     @Tag("long")
     @Test
@@ -413,7 +416,10 @@ class RecoveryTest {
         assertThat(again.found).hasSize(6).endsWith(next);
     }
 
-    /** Corrupt data is removed only by a trim, and the active segment cannot be trimmed. */
+    /**
+     * Corrupt data is removed only by a trim, and the active segment cannot be trimmed. To seal a segment means to
+     * continue in a new one.
+     */
     @Test
     void a_start_seals_a_corrupt_last_segment_so_that_it_can_be_trimmed() throws Exception {
         MemoryDisk disk = new MemoryDisk();
@@ -452,7 +458,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_corrupt_last_batch_header_of_a_segment_is_described_by_the_next_segment() throws Exception {
+    void the_next_segment_identifies_the_lost_slots_if_the_last_batch_header_is_corrupt() throws Exception {
         MemoryDisk disk = rotated();
         List<Stored> all = Fixture.contents(disk);
         int told = 0;

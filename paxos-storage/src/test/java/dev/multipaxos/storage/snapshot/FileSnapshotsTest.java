@@ -112,6 +112,10 @@ class FileSnapshotsTest {
         Objects.requireNonNull(reader).close();
     }
 
+    /**
+     * After a restart, the older snapshot is kept until the newer one has been read completely and is known to be
+     * intact.
+     */
     @Test
     void a_replaced_snapshot_is_deleted_when_its_reader_closes_or_when_the_newer_snapshot_is_read_after_a_restart()
             throws Exception {
