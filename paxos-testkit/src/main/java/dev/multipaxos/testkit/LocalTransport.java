@@ -51,7 +51,7 @@ final class LocalTransport implements Transport {
     private @Nullable Receiver receiver;
     private volatile int frameBytesMax;
 
-    private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the destinations of sent frames
+    private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the send targets, by peer id
     // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
     // Maps a peer's id to the number under which its transport is registered in the network. The two may differ for a

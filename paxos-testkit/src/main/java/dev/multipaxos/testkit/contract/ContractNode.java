@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 
 /**
  * A test node that records all events and contract violations. The node sends its id in the handshake, and admits any
- * peer that also sends its own id. The id 0 stands for a client. Tests wait on this object's monitor, which is notified
- * on every event.
+ * peer whose handshake has an id too. The id 0 stands for a client. Tests wait on this object's monitor, which is
+ * notified on every event.
  */
 final class ContractNode implements Receiver {
 

@@ -300,11 +300,11 @@ public abstract class DurableStorageContract extends DurableTrimContract {
 
         StorageException thrown = refused(
                 () -> again.replay((group, kind, from, to, body) -> {
-                    throw new IOException("a visitor of little wit");
+                    throw new IOException("the visitor rejects this record");
                 }),
                 "RecordVisitor: an exception for an invalid record is propagated");
         assertTrue(
-                thrown.toString().contains("a visitor of little wit"),
+                thrown.toString().contains("the visitor rejects this record"),
                 "RecordVisitor: its exception is propagated, but the message is missing from " + thrown);
     }
 

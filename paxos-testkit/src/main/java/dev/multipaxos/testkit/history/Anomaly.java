@@ -7,8 +7,8 @@ import java.util.List;
  * The reason why the {@link TransactionChecker} rejects a history.
  *
  * @param kind the kind of anomaly
- * @param needs the weakest ordering requirement that the anomaly violates. The value is {@link Order#ANY} if the
- *     anomaly does not depend on when the transactions ran.
+ * @param needs the weakest {@link Order} (constraint on the serial order) under which this is an anomaly. The value is
+ *     {@link Order#ANY} if the anomaly does not depend on when the transactions ran.
  * @param transactions the transactions involved. If the anomaly is a cycle, they are listed in the order of the cycle's
  *     edges.
  * @param message a human-readable description, in which {@code T7} is the transaction at index 7 of the history
@@ -31,7 +31,8 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         /** A cycle of write-read and write-write dependencies. */
         G1C("G1c, a cycle of writes and reads"),
         /**
-         * A cycle with exactly one anti-dependency (a missed write), such as a lost update, read skew or a stale read.
+         * A cycle with exactly one anti-dependency, which is an edge from a reader to a write that the reader did not
+         * see. Examples are a lost update, read skew and a stale read.
          */
         G_SINGLE("G-single, a cycle with one missed write"),
         /** A cycle with several anti-dependencies (missed writes), such as write skew or a long fork. */

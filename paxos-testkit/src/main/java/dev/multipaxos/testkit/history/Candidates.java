@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which operations may come next in the order that a {@link Search} builds. A <i>required</i> operation must
  * appear in the order, and an <i>optional</i> operation may be left out. An operation may come next if it is not yet in
- * the order and was invoked before any of the remaining required operations returned. Operations are numbered: first
- * the required operations, then the optional operations. Within each group, the numbers follow the order of invocation.
+ * the order and was invoked before any of the remaining required operations returned. The operations are numbered:
+ * first the required operations, then the optional operations. Within each group, the numbers follow the order of
+ * invocation.
  */
 final class Candidates<C, R extends @Nullable Object> {
 
@@ -30,8 +31,8 @@ final class Candidates<C, R extends @Nullable Object> {
     private final long[] deadlines; // the latest execution times of the optional operations, sorted
 
     // Three lists of the operations that are not yet in the order. The first holds the numbers of the required
-    // operations, and the second holds their ranks by return time. The third holds the numbers of the optional
-    // operations, each minus `must` (the number of required operations).
+    // operations, and the second holds their ranks by return time. The third holds the optional operations, numbered
+    // from 0.
     private final Chain requiredLeft;
     private final Chain openReturns;
     private final Chain optionalLeft;
@@ -166,7 +167,7 @@ final class Candidates<C, R extends @Nullable Object> {
         while (ended > 0 && deadlines[ended - 1] == call) {
             ended--;
         }
-        ended = ended < 0 ? -ended - 1 : ended; // the number of deadlines before that invocation
+        ended = ended < 0 ? -ended - 1 : ended; // the number of deadlines before `call`
         return ended > 0 && deadlines[ended - 1] >= latestCalls[count];
     }
 
@@ -225,7 +226,7 @@ final class Candidates<C, R extends @Nullable Object> {
 
     /**
      * {@return a bit set of the optional operations that are in the order} Operations that could no longer be added are
-     * left out, because it makes no difference to the rest of the search whether they are in the order.
+     * left out, because they no longer affect the search.
      */
     long[] mayTaken() {
         long[] words = mayTaken.clone();

@@ -35,7 +35,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private final Specification<S, C, R> specification;
     private final Object partition;
     private List<Operation<C, R>> blamed;
-    // the operations that were invoked before all operations in `blamed` had returned
+    // The operations that were invoked before the last operation in `blamed` (those not excused) returned.
     private final List<Operation<C, R>> all;
     private final long end;
     private long stepsLeft;
@@ -130,7 +130,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 if (isImpossible(left)) {
                     blamed = left;
                 } else {
-                    // This chunk is needed to show the violation, even if more operations are excused later.
+                    // This chunk is needed to show the violation. Excusing other operations later cannot change that.
                     from += size;
                 }
             }

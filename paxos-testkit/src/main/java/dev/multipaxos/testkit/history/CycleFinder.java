@@ -74,8 +74,8 @@ final class CycleFinder {
 
     /**
      * Searches from one start node after another until the step limit, and returns the shortest cycle found. Normally
-     * the first start node with a usable edge already yields a cycle. The result can be empty only if the cycle must
-     * have exactly one anti-dependency.
+     * the first start node with a usable edge already yields a cycle. The search can fail only if it looks for a cycle
+     * with exactly one anti-dependency (an edge from a reader to a write that the reader did not see).
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
@@ -92,7 +92,7 @@ final class CycleFinder {
                 if (!cycle.isEmpty()) {
                     best = cycle;
                     cycle.forEach(dependencyEdge ->
-                            starts.addFirst(dependencyEdge.from)); // the faulty transaction is on this cycle
+                            starts.addFirst(dependencyEdge.from)); // try this cycle's transactions next
                 }
             }
         }

@@ -22,7 +22,8 @@ final class Dependencies {
         List<RegisterEdges> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
-                // This constructor may throw, so it must run before any anomaly is returned.
+                // This constructor throws for an invalid history. Run it first, so that an anomaly cannot hide that
+                // error.
                 registers.add(new RegisterEdges(history, key, graph, absentReads));
             }
         }
@@ -61,9 +62,10 @@ final class Dependencies {
     }
 
     /**
-     * Adds the time edges. The end of each transaction is represented by a junction, which is an auxiliary node of the
-     * graph. The junction has an edge to the junction of the transaction that ends next. It also has an edge to each
-     * transaction that begins between those two ends. The graph therefore needs three time edges per transaction.
+     * Adds the time edges, which put a transaction before those that began after it ended. The end of each transaction
+     * is represented by a junction, which is an auxiliary node of the graph. The junction has an edge to the junction
+     * of the transaction that ends next. It also has an edge to each transaction that begins between those two ends.
+     * The graph therefore needs three time edges per transaction.
      */
     private static void addTimeEdges(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();

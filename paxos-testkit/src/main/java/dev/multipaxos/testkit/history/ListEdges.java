@@ -171,7 +171,7 @@ final class ListEdges {
                         junction,
                         Cause.READ_WRITE,
                         (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
-            } else if (first == null) { // an edge through the junction would lead back to this reader
+            } else if (first == null) { // use direct edges, or the reader would precede itself
                 first = own;
                 unread.values().forEach(written -> addMissedEdge(read, written));
             } else { // two transactions missed each other's appends, and one cycle is enough

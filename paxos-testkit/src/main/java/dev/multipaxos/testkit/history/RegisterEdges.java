@@ -27,7 +27,7 @@ final class RegisterEdges {
     private final List<Written> order = new ArrayList<>();
     // the intervals during which the register had a value, each ended by a deletion
     private final List<Presence> presences = new ArrayList<>();
-    private @Nullable Written presentSince; // the write that began the current such interval
+    private @Nullable Written presentSince; // the write that began the current interval
     private final Map<Integer, Written> foundSince =
             // For each transaction that overwrote a value: the write that began the interval in which the register had
             // a value.
@@ -70,7 +70,9 @@ final class RegisterEdges {
             }
             trackPresence(written);
         }
-        boolean mayVanish = false; // If true, a read that finds the register absent adds no constraint.
+        // Whether a transaction of unknown outcome may have deleted the key. If so, a read that finds no value proves
+        // nothing about the order.
+        boolean mayVanish = false;
         for (Written unknown : key.unknownWrites) {
             mayVanish |= history.mayHaveDeleted(unknown);
         }

@@ -24,7 +24,9 @@ final class Replay {
         Object value;
 
         int writer = -1; // the last writer
-        int reader = -1; // the latest writing transaction that read this key; if timestamps are equal, the first one
+        // The latest transaction that read this key and is not read-only. Of several such transactions with equal
+        // timestamps, this is the first.
+        int reader = -1;
     }
 
     private final IndexedHistory history;
@@ -60,7 +62,8 @@ final class Replay {
                 Anomaly weaker = late != null && order == Order.REAL_TIME ? replay.outOfOrder(Order.CLIENT) : null;
                 return weaker != null ? weaker : late;
             }
-            // replay again, because the other steps of these transactions must also be consistent
+            // These deletions must have taken effect. Replay again with their transactions, whose other steps must be
+            // consistent too.
             history.count(replay.deleters);
         }
     }

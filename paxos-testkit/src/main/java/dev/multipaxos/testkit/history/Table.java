@@ -18,7 +18,7 @@ final class Table {
         return of(operations, operations);
     }
 
-    /** Formats a table whose timeline also covers the operations of adjacent tables. */
+    /** Formats a table whose timeline covers all operations in {@code pictured}, so that several tables line up. */
     static String of(Collection<? extends Operation<?, ?>> operations, Collection<? extends Operation<?, ?>> pictured) {
         TreeSet<Long> times = new TreeSet<>();
         for (Operation<?, ?> operation : pictured) {

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The configurations that a {@link Search} has visited. A configuration consists of the set of operations that are in
  * the order so far, and the state that they produce. The search skips a configuration that it has visited before,
- * because a second visit cannot find a new order. It also skips a configuration that differs from a visited
- * configuration only by having used more optional operations (operations that the order may leave out). Every
- * continuation of such a configuration was already possible in the earlier visit. Without this second rule, the search
- * would explore each choice of optional writes separately.
+ * because a second visit cannot find a new order. An <i>optional</i> operation is one that the order may leave out. The
+ * search also skips a configuration that equals a visited one, except that it has used additional optional operations.
+ * Every continuation of such a configuration was already possible in the earlier visit. Without this second rule, the
+ * search would explore each choice of optional writes separately.
  */
 final class Visited<S extends @Nullable Object> {
 

@@ -73,7 +73,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
     /** The comparison of one history with one log. */
     private static final class Comparison<S extends @Nullable Object, C, R extends @Nullable Object> {
 
-        /** A requested operation at its first log position. */
+        /** A client's operation, with the first log position at which it was executed. */
         private record Placed<C, R extends @Nullable Object>(LogWitness.Entry entry, Operation<C, R> operation) {
             @Override
             public String toString() {

@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues bounded-staleness reads and bookmark reads, and checks that each read is fresh enough. The check uses the
- * simulation's true time, and the highest slot that any node had executed at each point in that time. These reads
- * return only the number of the slot after which they ran. The results of queries are checked only for the other
- * simulated clients.
+ * Issues reads that may be stale, and checks that each is fresh enough. A read either allows a maximum age, or has a
+ * bookmark, which is a slot that the read must see. To check a read, this class records over time the highest slot that
+ * any node has executed. These reads return only the number of the slot after which they ran, so query results are not
+ * checked here.
  */
 final class AgedReads {
 

@@ -68,7 +68,7 @@ abstract class Chaos<P extends SimulatedProcess> {
         return strikes;
     }
 
-    /** Schedules the next strike, if any of the run's faults is injected at a point in time. */
+    /** Schedules the next strike. Does nothing if the run has no fault that is injected at a point in time. */
     void plan() {
         if (!drawn.isEmpty()) {
             simulation.after(schedule.nextInt(2 * swarm.chaosMicros()), this::strike);
@@ -144,9 +144,7 @@ abstract class Chaos<P extends SimulatedProcess> {
         }
     }
 
-    /**
-     * Clogs the nodes one after another, which holds back their messages. Then unclogs the nodes in a different order.
-     */
+    /** Holds back the messages of one node after another. Then releases the nodes in a different order. */
     private void swizzle() {
         long step = duration() / 4 + 1;
         long allClogged = simulation.now() + step * founders();

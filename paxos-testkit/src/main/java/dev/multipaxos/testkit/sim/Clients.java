@@ -187,7 +187,7 @@ final class Clients {
         Observer observer = simulation.observer();
         if (failure instanceof PaxosException.Overloaded) {
             observer.hit(Situation.OVERLOADED);
-        } else { // overload rejections may be too numerous to trace
+        } else { // trace all but overloads, which may be numerous
             observer.at(
                     node.id(),
                     Step.Kind.CALL,

@@ -43,8 +43,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * The last ballot that a node used. Also holds the incarnation of the node (its run between two restarts) that used
-     * the ballot, and the first slot that the ballot's {@code Prepare} covered.
+     * The last ballot that a node used. {@code life} numbers the node's run (between two restarts) in which it used the
+     * ballot. {@code fromSlot} is the first slot that the ballot's {@code Prepare} covered.
      */
     private record Used(Ballot ballot, int life, long fromSlot) {}
 
@@ -55,7 +55,7 @@ final class ConsensusChecker {
     private static final class Round {
         private final Ballot ballot;
         private final long number;
-        private final long noted; // the leader's chosen prefix when the round began
+        private final long noted; // the read index when the round began
         private long followers; // a bit for each follower that acknowledged this round or a later one
 
         Round(Ballot ballot, long number, long noted) {
@@ -329,7 +329,7 @@ final class ConsensusChecker {
                         + fromSlot + " in incarnation " + facts.lives() + ", after " + last);
         if (last == null
                 || !same
-                // a leader that is the only member sends a Prepare only when members are added
+                // a leader that is the only member sends no Prepare until members are added
                 || (last.fromSlot == 0 && fromSlot != 0)) {
             used.put(facts.node(), new Used(ballot, facts.lives(), fromSlot));
         }
@@ -413,8 +413,8 @@ final class ConsensusChecker {
 
     /**
      * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
-     * none. A node that is the first to consider its own proposal chosen must have votes from a phase-2 quorum at
-     * exactly that ballot.
+     * none. If the node proposed a value at that ballot and no node has executed the slot yet, a phase-2 quorum must
+     * have voted at exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;
@@ -468,8 +468,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * Extends the chosen prefix by the slots that have durable votes from a phase-2 quorum. This method replaces {@link
-     * #executes} where the values that the members execute cannot be observed.
+     * Extends the chosen prefix by the slots that have durable votes from a phase-2 quorum. Call this instead of {@link
+     * #executes} if the values that the members execute cannot be observed.
      */
     void countVotes() {
         while (executed < slots.size()) {

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The default workloads for simulated hosts. There are three kinds of counter: one uses a timer, one uses
- * {@code sessionEnded}, and one has its own store.
+ * The replicated counters that simulated hosts run by default. There are three kinds: one uses a timer, one uses {@code
+ * sessionEnded}, and one has its own store.
  */
 final class Counters implements Workload<Long, Long> {
 

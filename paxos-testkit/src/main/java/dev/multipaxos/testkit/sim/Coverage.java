@@ -8,7 +8,7 @@ import java.util.List;
  * Counts how often each {@link Fault} was injected and how often each {@link Situation} was reached. Each fault and
  * each situation is a <i>coverage point</i>. Not thread-safe.
  */
-// the ordinals are indexes into counters, which are updated per event and never leave the process
+// Ordinals are safe here: they only index arrays of counters, and are never stored.
 @SuppressWarnings("EnumOrdinal")
 public final class Coverage {
 

@@ -38,11 +38,10 @@ final class DurableFacts {
     private long installed; // the highest snapshot slot that the journal records as installed
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher than the durable trim point
-    // If a record lies before this index and belongs to no slot, it has been appended again and is obsolete.
+    // Before this index, the records that belong to no slot are obsolete, because newer copies have been appended.
     private int restated;
     private final Map<Integer, PeerStorageRecord> pinned =
-            // For each peer: of the journal's records about that peer, the record with the highest boot count (number
-            // of starts).
+            // For each peer: the journal's record of that peer's highest boot count (number of starts).
             new TreeMap<>();
     // by slot: whether the journal has held a value for the slot since the node last started
     private final BitSet valued = new BitSet();

@@ -31,7 +31,7 @@ public enum Fault {
      * the old leader.
      */
     LEADER_UNTOLD,
-    /** The leader is paused while its leases are valid or being granted. The other nodes may restart immediately. */
+    /** The leader is paused while it holds or is acquiring a read lease. The other nodes may restart immediately. */
     LATE_GRANTS,
     /**
      * The leader can reach only one other node. That node receives the leader's {@code Prepare} and {@code Accept}

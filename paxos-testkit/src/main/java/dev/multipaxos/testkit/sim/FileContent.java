@@ -9,11 +9,11 @@ import java.util.SplittableRandom;
  * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
  * silently holds other data.
  *
- * <p><b>Where corruption is injected.</b> The last batch of a journal may be corrupted before any later write has
- * recorded that the batch is durable. Recovery then cannot distinguish the corruption from a torn write at the end of
- * the journal ({@code docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at
- * positions before the last synced batch. The header of that batch then follows the corrupted data. Every such
- * corruption must be detected.
+ * <p><b>Where corruption is injected.</b> A journal is written in batches, one for each fsync, and each batch header
+ * records that the earlier batches are durable. No header follows the last batch, so recovery cannot distinguish
+ * corruption in that batch from a torn write ({@code docs/internals/storage.md}, Limits). The simulation therefore
+ * corrupts a journal only at positions before the last synced batch. The header of that batch then follows the
+ * corrupted data. Every such corruption must be detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;

@@ -187,8 +187,9 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Sends a message to the given node. The sender is the joining node that holds the other cluster's state. If the
-     * receiver trusts the message, the checks of agreement, validity and liveness fail.
+     * Sends the given node a message that claims the other cluster's progress. The sender is the joining node that
+     * holds that cluster's state. If the receiver trusts the message, the checks of agreement, validity and liveness
+     * fail.
      */
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;

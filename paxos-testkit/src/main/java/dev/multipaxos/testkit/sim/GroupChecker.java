@@ -254,7 +254,7 @@ final class GroupChecker {
     }
 
     /**
-     * Checks a frame that a member sends in the run of its host that has the number {@code life}.
+     * Checks a frame that a member sends. {@code life} identifies the current run of the member's host.
      *
      * @param message null if the frame holds no protocol message
      * @return whether the message is the first one of a new leader

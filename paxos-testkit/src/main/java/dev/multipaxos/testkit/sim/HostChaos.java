@@ -44,7 +44,8 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         this.network = world.network;
         this.names = load.names();
         world.beginFaults();
-        // Count these faults as injected. A slow disk or state machine is counted only when it delays a step.
+        // The faults in PROPERTIES are present from the start, so count them as injected now. A slow disk or state
+        // machine is counted only when it delays a step.
         PROPERTIES.stream()
                 .filter(fault -> fault != Fault.SLOW_DISK && fault != Fault.SLOW_STATE_MACHINE)
                 .filter(swarm::has)

@@ -34,7 +34,7 @@ final class HostInvariantChecker {
     static final int TIMER = -1;
     static final int SESSION_ENDED = -2;
 
-    /** The group and member to which some of the records in a host's journal belong. */
+    /** A replica on a host, which owns some of the records in the host's journal. */
     record Part(GroupChecker group, int member) {}
 
     /** Holds the content of one decoded frame. */

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 /** Ends the faults of simulated hosts, and checks that all groups recover. */
 final class HostRecovery {
 
-    /** A timer that is due later than this is not awaited. */
+    /** The checks do not wait for a state machine's timer that is due further ahead than this. */
     private static final long TIMER_MILLIS = 10_000;
 
     /**
@@ -194,7 +194,7 @@ final class HostRecovery {
         for (GroupEntry group : groups()) {
             Checks.check(
                     group.hosts().size() == Math.min(group.wanted(), hosts),
-                    () -> "replicas: a group has settled at another size than it wants: " + group);
+                    () -> "replicas: a group's final number of replicas differs from its target: " + group);
         }
     }
 
@@ -220,8 +220,8 @@ final class HostRecovery {
     void checkAllQuiescent() {
         List<Settling> waiting =
                 new ArrayList<>(groups().stream().map(Settling::new).toList());
-        // A clock that jumps ahead looks like an outage. After repeated outages, a leader keeps advancing log time
-        // until the sessions of dead clients have expired.
+        // Allow more time if clocks have jumped. A clock that jumps ahead looks like an outage. After repeated outages,
+        // a leader keeps proposing to advance log time until the sessions of dead clients have expired.
         Scenario scenario = world.scenario();
         boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
         Duration limit =

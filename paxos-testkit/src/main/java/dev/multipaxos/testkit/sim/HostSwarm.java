@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
  * @param chaosMicros the mean time between two fault injections
  * @param lossyHost the only host whose disk may be corrupted
  * @param faults the enabled faults
- * @param without the faults that were chosen but are suppressed
+ * @param without the faults that the seed has selected, but that this run does not inject
  */
 record HostSwarm(
         int hosts,

@@ -27,7 +27,8 @@ import java.util.function.Consumer;
  */
 final class ImpostorFaults {
 
-    // keeps a copy's next boot count (number of starts) below the boot count that the peers have recorded
+    // A disk copy is used only once the peers have recorded a boot count (number of starts) that exceeds the copy's by
+    // this much. Even after starting once more, the copy then has a lower count than they expect.
     private static final int LIVES_BEHIND = 2;
     private static final int STARTS_MAX = 400;
     private static final int ATTEMPTS_MAX = 50;
@@ -223,16 +224,16 @@ final class ImpostorFaults {
                     && known.bootCount() < copy.firstContact
                     && known.restartToken() != copy.token;
         }
-        // A peer that never met the node may record the storage id of the wiped disk, and may later meet the wiped node
-        // again.
+        // Compare the storage ids, because a peer that never met the original node may have recorded the wiped disk's
+        // id. Such a peer cannot detect the impostor.
         return impostor.isEmpty() ? known.storageId() != node.storageId() : node.bootCount() < known.bootCount();
     }
 
     // ---- healing ----
 
     /**
-     * Starts each impostor that has not been refused yet. The impostor is stopped again unless at least one of the
-     * given nodes is required to refuse it.
+     * Starts each impostor that has not been refused yet. If none of the given nodes knows enough to detect an
+     * impostor, that impostor is stopped again.
      */
     void restartImpostors(List<SimulatedNode> back) {
         for (SimulatedNode node : all()) {

@@ -20,7 +20,7 @@ final class JournalMatch {
 
     /**
      * A gap of lost records. Any slots that the lost records covered lie between {@code slotFrom} and {@code slotTo}.
-     * The records promised no ballot higher than {@code promised}.
+     * Any promise in the lost records was for a ballot of at most {@code promised}.
      */
     record Gap(long slotFrom, long slotTo, Ballot promised) implements Found {
         boolean covers(Appended record) {

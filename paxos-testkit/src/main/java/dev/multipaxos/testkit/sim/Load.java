@@ -156,7 +156,7 @@ final class Load<C, R extends @Nullable Object> {
         return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
     }
 
-    /** {@return a state machine for a host} {@code store} is the number that identifies the replica on that host. */
+    /** {@return a state machine for a host} The parameter {@code store} identifies the replica on that host. */
     CheckedMachine<C, R> machineOnHost(int host, int life, int store, SplittableRandom checks) {
         Store files = stores.computeIfAbsent(HostInvariantChecker.key(host, store), none -> new Store(workload, store));
         return new CheckedMachine<>(workload, determinismCheck, checks, host, life, files);

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class MemberChanges {
 
     /**
-     * When a change is no longer being requested, the leader drops the change within this time, even if the leader's
-     * clock is slow.
+     * After the requester of a change has given up, the leader drops the pending change within this time, even if the
+     * leader's clock is slow.
      */
     static final long FORGOTTEN_MICROS = 3_500_000;
 

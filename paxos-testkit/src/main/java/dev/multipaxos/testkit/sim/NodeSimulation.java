@@ -31,7 +31,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
-    private static final long QUIET_MICROS = 40_000_000; // the sender of a snapshot forgets the receiver after 30 s
+    // How long the leak check waits for a node's state to empty. The sender of a snapshot keeps state about the
+    // receiver for 30 s.
+    private static final long QUIET_MICROS = 40_000_000;
 
     private final long seed;
 

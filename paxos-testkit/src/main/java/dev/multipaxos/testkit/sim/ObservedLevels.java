@@ -12,9 +12,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks feature levels, which specify the features and the application version that a node supports. This class tracks
- * the levels of each node, and the levels that the log records as supported by all members. It also checks how each
- * node applies the recorded levels.
+ * Checks rolling upgrades. A node's <i>levels</i> ({@link FeatureLevels}) are numbers that state which library
+ * features, application version and size limits the node supports. The cluster's levels are raised through the log,
+ * which is allowed only once all nodes support the new levels. This class checks that rule, and checks that each node
+ * executes each slot at the application version that the log has recorded.
  */
 final class ObservedLevels {
 

@@ -36,7 +36,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
     private final int paddingBytes; // the padding added to each snapshot
     private long slot;
     private int index; // the index, within this slot, of the next command that the machine runs
-    private int ended; // the number of commands of any kind that have completed in this slot
+    private int ended; // the commands completed in this slot, including session commands
     private long hash;
     private boolean restored; // whether a snapshot was restored in this incarnation
     private boolean applied; // whether the last command ran, instead of being skipped as a duplicate
@@ -127,7 +127,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
         return machine.digest(at);
     }
 
-    /** Records the completion of a command of any kind. */
+    /** Records the completion of a command, including one that only manages a client session. */
     void ended(Command command, Status status, Bytes answer) {
         invariantChecker.sessions().ended(node, slot, ended++, command, status, answer, applied);
         if (command.kind() == Command.Kind.APPLY && status == Status.OK && !applied) {

@@ -36,7 +36,7 @@ final class ObservedStorage extends PassingStorage {
      * @param invariantChecker receives the durable records
      * @param onCorruption receives the location of each corruption that the scrubber finds
      * @param isAtFault whether the disk was corrupted, or a read has failed since the node last started
-     * @param takesTwoThreads whether the event loop may also write the journal
+     * @param takesTwoThreads whether the event loop, and not only the storage thread, may write the journal
      */
     ObservedStorage(
             DurableStorage storage,
