@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Runs the contract against the in-process transport, whose port is the node id. */
+/**
+ * Runs the test suite that every transport must pass against the in-process transport. That transport has no sockets,
+ * so it uses a node's id as the node's port number.
+ */
 class LocalTransportContractTest extends TransportContract {
 
     private final LocalNetwork network = new LocalNetwork(1);

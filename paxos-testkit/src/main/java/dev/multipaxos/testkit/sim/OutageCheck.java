@@ -13,7 +13,7 @@ import dev.multipaxos.core.Value;
 final class OutageCheck {
     /**
      * The largest jump of log time that is allowed without a renewal of the sessions. It allows five seconds for a
-     * failover, plus five seconds for a jump of the wall clock.
+     * failover, five seconds for a jump of the wall clock, and a margin of 500 ms.
      */
     private static final long JUMP_MILLIS_MAX = 10_500;
 
@@ -41,7 +41,7 @@ final class OutageCheck {
     /**
      * Checks a batch that this node has timestamped itself.
      *
-     * @param renews whether the batch begins with a keep-alive
+     * @param renews whether the batch begins with a keep-alive, which renews the sessions
      * @param executed the last slot that this node has executed
      */
     void onNewBatch(Message.Accept accept, Value.Batch batch, boolean renews, long executed, long nowNanos) {

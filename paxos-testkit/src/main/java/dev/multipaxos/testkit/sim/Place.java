@@ -31,15 +31,15 @@ public final class Place {
     }
 
     /**
-     * {@return the number that identifies the state machine's store, which a host passes to {@link
-     * dev.multipaxos.GroupType.Factory}} On a standalone node it is the node id, and for a machine that verifies a
-     * snapshot it is 0.
+     * {@return the number that identifies the state machine's store, which a host passes to
+     * {@link dev.multipaxos.GroupType.Factory}} On a standalone node, the number is the node id. It is 0 for a state
+     * machine that is created only to verify a snapshot.
      */
     public int store() {
         return store;
     }
 
-    /** {@return the id of the node or host, or 0 for a machine that belongs to neither and verifies a snapshot} */
+    /** {@return the id of the node or host, or 0 for a state machine that is created only to verify a snapshot} */
     public int node() {
         return node;
     }

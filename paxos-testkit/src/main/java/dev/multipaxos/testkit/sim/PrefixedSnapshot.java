@@ -5,7 +5,7 @@ import dev.multipaxos.runtime.store.Resources;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A workload's snapshot, preceded by the simulator's own state. */
+/** A snapshot that contains the simulator's own state, followed by the snapshot of the state machine under test. */
 record PrefixedSnapshot(Snapshot prefix, Snapshot captured) implements Snapshot, AutoCloseable {
 
     @Override

@@ -92,7 +92,10 @@ abstract class RemoteClient {
 
     abstract Consistency consistency(long frame);
 
-    /** {@return the id of the called group on hosts, or 0 if the servers are standalone nodes} */
+    /**
+     * {@return the id of the group that this client calls if the servers are hosts, or 0 if the servers are standalone
+     * nodes}
+     */
     abstract int hostedGroup();
 
     /** {@return whether the client has stopped permanently, because its group no longer exists} */
@@ -245,7 +248,10 @@ abstract class RemoteClient {
         }
     }
 
-    /** Sends commands and then queries, until the healed cluster has responded to one command and one query. */
+    /**
+     * Runs after fault injection has ended. Sends commands until one gets a response, and then does the same for
+     * queries.
+     */
     private void callHealed() {
         if (commandServed) {
             Load.Call query = load.query(name);

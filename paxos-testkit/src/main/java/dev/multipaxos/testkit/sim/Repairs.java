@@ -51,8 +51,8 @@ final class Repairs {
     }
 
     /**
-     * {@return the nodes with intact disks} If a subset of these nodes is large enough to form every kind of quorum,
-     * that subset holds all chosen values.
+     * {@return the nodes with intact disks} If a subset of these nodes forms both a phase-1 and a phase-2 quorum, that
+     * subset holds all chosen (committed) values.
      */
     List<SimulatedNode> sound() {
         return List.copyOf(sound);

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** The random choices of a run that its faults depend on. Times are in microseconds. */
+/** Those random choices of a simulation run that control fault injection. Times are in microseconds. */
 interface Scenario {
 
     /** {@return the enabled faults} */
@@ -15,7 +15,10 @@ interface Scenario {
      */
     Set<Fault> without();
 
-    /** {@return the mean time between two injections of faults that occur at a point in time, such as a crash} */
+    /**
+     * {@return the mean time between two fault injections} Only faults that occur at a point in time count, such as a
+     * crash.
+     */
     int chaosMicros();
 
     int segmentBytes();
@@ -29,7 +32,7 @@ interface Scenario {
         return has(fault) || without().contains(fault);
     }
 
-    /** {@return a random clock rate, within the drift that the leases of a run allow for} */
+    /** {@return a random clock rate that stays within the clock drift that leader leases tolerate} */
     default double clockRate(SplittableRandom random) {
         return has(Fault.DRIFT) ? 0.7 + 0.6 * random.nextDouble() : 0.99 + 0.02 * random.nextDouble();
     }

@@ -66,7 +66,7 @@ enum ScenarioProfile {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return n, where one run in n isolates the current leader repeatedly} */
+    /** {@return n, such that one run in n has "duels": the current leader is isolated again and again} */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }
@@ -74,7 +74,7 @@ enum ScenarioProfile {
     /**
      * Chooses the retention policy. Usually a run takes several snapshots and keeps only a small part of the log that
      * those snapshots cover. Occasionally snapshots are taken only on an operator's request. Occasionally the whole log
-     * is kept, so corruption disappears only through an explicit repair.
+     * is kept, so trimming never removes corrupted records and only an explicit repair does.
      */
     Retention retention(SplittableRandom random) {
         if (isScarce()) {

@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). The outcome of a
- * command depends on the sizes of earlier results, which are known only after execution. The model therefore computes
- * the expected outcome of each command at the moment when the first node executes that command. Every node's outcome is
- * compared with the model. Without the model, a bug that affects all nodes equally would go unnoticed.
+ * command depends on the sizes of earlier results, because a session is evicted if the cached results grow too large.
+ * Those sizes are known only after execution. The model therefore computes the expected outcome of each command at the
+ * moment when the first node executes that command. Every node's outcome is compared with the model. Without the model,
+ * a bug that affects all nodes equally would go unnoticed.
  */
 final class SessionModel {
 
@@ -347,8 +348,8 @@ final class SessionModel {
     }
 
     /**
-     * {@return whether any open session has never been renewed by a leader after an outage} The sessions are those
-     * after the given slot, which must have been executed.
+     * {@return whether any session is open after the given slot and has never been renewed by a leader after an outage}
+     * The slot must have been executed.
      */
     boolean hasSessionWithoutGrace(long slot) {
         return sessionsAfter(slot).stream().anyMatch(session -> !graced.contains(session.id()));

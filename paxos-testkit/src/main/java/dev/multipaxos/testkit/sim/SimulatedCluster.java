@@ -48,13 +48,19 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
 
     // ---- frames
 
-    /** Observes a frame that enters the network, and returns the number that identifies the frame in the trace. */
+    /**
+     * Observes a frame (an encoded message) that enters the network, and returns the number that identifies the frame
+     * in the trace.
+     */
     abstract long sent(int from, int to, SimulatedNetwork.Parcel parcel);
 
     /** Observes a frame that reaches a running process, and returns the bytes to deliver. */
     abstract Bytes arrives(SimulatedNetwork.Flight flight);
 
-    /** {@return whether a process has stopped because of a handshake that both sides had accepted} */
+    /**
+     * {@return whether a process has stopped as a result of a connection's handshake, although both sides had accepted
+     * the handshake}
+     */
     boolean endsAtHandshake(int connector, int target) {
         return false;
     }

@@ -31,7 +31,8 @@ final class SimulatedDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    // The storage must detect a lost journal write after two fsyncs: that of the lost write and that of the next write.
+    // The storage is required to detect a lost journal write only after two fsyncs: the fsync of the lost write, and
+    // the fsync of the next write.
     private static final int FORCES_UNTIL_MARKED = 2;
 
     private final String path;
@@ -123,7 +124,7 @@ final class SimulatedDisk implements Disk {
         return readFailed;
     }
 
-    /** Clears the failure because it affected only a snapshot, which the node can do without. */
+    /** Clears the record of a failure that the process has survived, such as a failure to write a snapshot. */
     void clearFailure() {
         failed = false;
     }
@@ -311,7 +312,7 @@ final class SimulatedDisk implements Disk {
         step();
     }
 
-    /** Records that the other files on the same machine were lost completely. */
+    /** Records that the machine's files outside this directory, such as a state machine's store, were all lost. */
     void markExternalDataLost() {
         damaged = true;
     }

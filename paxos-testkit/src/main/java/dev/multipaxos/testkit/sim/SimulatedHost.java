@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated machine that runs the real host code. The machine has a disk and clocks, which survive restarts of the
- * host. Subclasses supply the group types.
+ * A simulated machine that runs the real code of a host, which is a process with replicas of many groups. The machine
+ * has a disk and clocks, which survive restarts of the host. Subclasses supply the group types.
  */
 abstract class SimulatedHost extends SimulatedProcess {
 
@@ -147,8 +147,8 @@ abstract class SimulatedHost extends SimulatedProcess {
     }
 
     /**
-     * {@return the checker of the group whose state machine is being created, or null if the state machine only
-     * verifies a snapshot}
+     * {@return the invariant checker of the group whose state machine is being created, or null if that state machine
+     * is created only to verify a snapshot}
      */
     final @Nullable GroupChecker opening(String name) {
         GroupChecker found = null;

@@ -207,8 +207,8 @@ final class SimulatedJobs {
     // ---- scrubbing ----
 
     /**
-     * Schedules a scrubber step. Pauses are short within a round and long between rounds. The pauses make the scrubber
-     * as slow as on a real node.
+     * Schedules a step of the scrubber. A round is one complete check of the disk. The pauses between steps are short
+     * within a round and long between rounds. The pauses make the scrubber as slow as on a real node.
      */
     private void planScrub(int pauseMicros) {
         after(1L + random.nextInt(pauseMicros), Event.Kind.SCRUB, () -> {

@@ -40,7 +40,7 @@ final class SimulatedNetwork {
      * The delays of a network.
      *
      * @param frameMicros the longest delay of a frame without faults
-     * @param isSteady whether every frame takes that long, so that only a fault reorders frames
+     * @param isSteady whether every frame takes exactly {@code frameMicros}, so that only a fault reorders frames
      * @param reconnectMicros the longest pause between two attempts to connect
      */
     record Latency(int frameMicros, boolean isSteady, int reconnectMicros) {
@@ -363,8 +363,8 @@ final class SimulatedNetwork {
         }
         int life = simulation.node(from).life();
         carry(new Flight(number, from, to, parcel, carried, crc, life, false), due);
-        // Only protocol messages are duplicated. A forwarded command must arrive at most once, because a node relies on
-        // that when it reports that a command was definitely not applied.
+        // Only protocol messages are duplicated. A command that is forwarded to the leader must arrive at most once. A
+        // node relies on this when it reports that a command was definitely not applied.
         if (parcel.message() != null && happens(Fault.DUPLICATION)) {
             carry(
                     new Flight(number, from, to, parcel, carried, crc, life, true),

@@ -108,8 +108,8 @@ final class SimulatedNode extends SimulatedProcess {
     }
 
     /**
-     * {@return whether the event loop always fsyncs the journal itself} Only some nodes of a run do so. The other nodes
-     * of that run decide separately for each fsync whether the event loop performs it.
+     * {@return whether the event loop always fsyncs the journal itself} In a run that allows fsyncs on the event loop,
+     * only some nodes always do so. The other nodes decide anew for each fsync.
      */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
@@ -251,7 +251,7 @@ final class SimulatedNode extends SimulatedProcess {
         return present(machine);
     }
 
-    /** {@return the roots of this incarnation's object graph} */
+    /** {@return the objects from which all other objects of this incarnation are reachable} */
     List<Object> parts() {
         return List.of(present(running), present(opened));
     }
@@ -484,8 +484,8 @@ final class SimulatedNode extends SimulatedProcess {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        // A node with a full disk may lead only if it is required to lead or is transferring leadership. After such a
-        // reason ceases to apply, the node may still lead for one more turn.
+        // A node with a full disk may lead only for two reasons: it is the only member (before or after a membership
+        // change), or it is transferring leadership. When the reason ends, the node may lead for one more turn.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(
@@ -546,7 +546,7 @@ final class SimulatedNode extends SimulatedProcess {
      * Simulates the loss of the state machine's store. The node restarts with its disk intact but with an empty store.
      * The loss is injected only after the journal has been trimmed, so that the node needs its peers to recover.
      *
-     * @return false if there is no store, or the store must not be lost
+     * @return false if there is no store, or if the state machine cannot report that its store was lost
      */
     boolean losesStore() {
         CheckedStore store = machine == null ? null : machine.store();

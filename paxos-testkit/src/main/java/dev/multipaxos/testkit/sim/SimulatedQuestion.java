@@ -4,8 +4,9 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Answer;
 
 /**
- * A one-shot request from a node to an address. If the node stops, no outcome is delivered. If the other side closes
- * the connection, the requester is not notified and simply gets no response.
+ * A one-shot request from a node to an address: a single request and its response, on a connection of their own. If the
+ * node stops, no outcome is delivered. If the other side closes the connection, the requester is not notified and
+ * simply gets no response.
  */
 final class SimulatedQuestion {
 

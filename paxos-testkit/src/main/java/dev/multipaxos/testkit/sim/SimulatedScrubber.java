@@ -21,7 +21,7 @@ final class SimulatedScrubber {
         this.files = files;
     }
 
-    /** Scrubs the next piece. Returns false at the end of a round. */
+    /** Checks the next piece of the disk. Returns false at the end of a round, which is one complete check. */
     boolean step() {
         boolean more = files.scrubStep();
         if (!more) {

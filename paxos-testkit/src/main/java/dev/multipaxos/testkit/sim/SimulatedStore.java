@@ -16,14 +16,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the node to a state machine that has its own store. The store is on the same disk as the node's files, but
- * is separate from those files. A power loss may therefore occur while the store is being written, in the middle of a
- * slot or during an {@code install}.
+ * Connects a simulated node to a state machine that has its own store (database). The store is on the same disk as the
+ * node's files, but is separate from those files. A power loss may therefore occur while the store is being written, in
+ * the middle of a slot or during an {@code install}.
  */
 record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable, SimulatedDisk disk)
         implements DurableStateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    /** The observed state machine whose state the store holds. */
+    /** The state machine whose state the store holds. */
     interface Owner extends StateMachine<Bytes, Bytes> {
 
         /** Resumes from the contents of the store. */

@@ -135,7 +135,7 @@ abstract class SimulatedTransport implements Transport {
     /** Checks a frame that the process sends, and describes it for the network. */
     abstract SimulatedNetwork.Parcel parcel(int peer, Bytes frame);
 
-    /** Does the same as {@link #parcel} for a part of a snapshot or of the log. */
+    /** Does the same as {@link #parcel} for a frame of bulk data, which carries a part of a snapshot or of the log. */
     abstract SimulatedNetwork.Parcel bulkParcel(int peer, Bytes frame);
 
     /** Sends over the ordinary link, because large frames do not delay other frames in a simulation. */

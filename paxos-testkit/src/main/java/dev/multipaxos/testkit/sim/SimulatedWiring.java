@@ -165,10 +165,11 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. A timestamp that
-     * is far ahead would expire the client sessions. Normally, the timestamp may therefore be ahead by at most the
-     * largest allowed jump of the wall clock. If the node has already renewed the sessions, the timestamp may be ahead
-     * by up to half the session timeout. The batch that renews the sessions may have any timestamp.
+     * Checks the timestamp of a new batch against the current log time, which is the latest known log time plus the
+     * time that has since passed on the node's clock. A timestamp that is far ahead would expire the client sessions.
+     * Normally, the timestamp may therefore be ahead by at most the largest allowed jump of the wall clock. If the node
+     * has already renewed the sessions, the timestamp may be ahead by up to half the session timeout. The batch that
+     * renews the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {

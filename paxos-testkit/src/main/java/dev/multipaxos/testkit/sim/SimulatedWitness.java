@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of a witness, which is a member that votes and keeps the log but normally has no state machine.
  * Unlike a real witness, the simulated witness executes commands, so that its log can be compared with the logs of the
- * other members. It takes no snapshots and has to use the snapshots of other members.
+ * other members. Like a real witness, it takes no snapshots and has to use the snapshots of other members.
  */
 record SimulatedWitness(ObservedMachine machine) implements StateMachine<Bytes, Bytes>, StateMachineWrapper, Stateless {
 

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Runs a whole cluster in one thread. The nodes use the library's real protocol, driver, codecs and file storage. Their
- * disks, network and clocks are simulated. The seed determines all random choices, so the same seed repeats the same
- * run, event by event.
+ * Runs a whole cluster in one thread. The nodes use the library's real protocol, codecs and file storage, and its real
+ * driver, which holds back messages until their journal records are durable. Their disks, network and clocks are
+ * simulated. The seed determines all random choices, so the same seed repeats the same run, event by event.
  *
  * <p>A run first injects faults and checks the safety invariants after every event. Then the run <i>heals</i> the
  * cluster: it stops injecting faults and brings at least a quorum of nodes back into service. The healed cluster must
@@ -102,8 +102,8 @@ public final class Simulation {
      * Runs the simulation.
      *
      * @param maxEvents the number of events during which faults are injected. The events of the healing phase do not
-     *     count toward this number. The number of events on hosts grows with their groups, so for hosts this argument
-     *     is the duration of the faults in simulated milliseconds.
+     *     count toward this number. For hosts, this argument is instead the duration of the faults in simulated
+     *     milliseconds, because the number of events grows with the number of groups.
      * @return the outcome
      * @throws Violation if a safety invariant was violated, or the healed cluster made no progress
      */

@@ -173,8 +173,7 @@ public record SimulationConfig(
     /**
      * Simulates groups on hosts instead of one group of standalone nodes. {@code sizeMin} and {@code sizeMax} then
      * bound the number of initial hosts, which is at least three if these bounds allow it. One run in four may have any
-     * number of groups from {@code fewest} to {@code most}. The other runs choose among the six lowest of these
-     * numbers.
+     * number of groups from {@code fewest} to {@code most}. The other runs have at most {@code fewest + 5} groups.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000

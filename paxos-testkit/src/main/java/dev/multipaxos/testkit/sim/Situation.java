@@ -21,7 +21,7 @@ public enum Situation {
     STEPPED_DOWN_UNHEARD,
     /** A node became leader after a restart. */
     LED_IN_ANOTHER_LIFE,
-    /** A promise was split into chunks. */
+    /** A promise (the response in an election) was so large that it was split into chunks. */
     PROMISE_IN_CHUNKS,
     /** A promise reported a slot that its sender knew to be chosen. */
     PROMISE_TOLD_CHOICE,
@@ -64,8 +64,8 @@ public enum Situation {
      */
     ACCEPT_BEYOND_RING,
     /**
-     * A leader's watermark (commit index) covered a slot in which a follower had accepted a value at a different
-     * ballot. The follower therefore did not mark the slot as chosen.
+     * A leader's watermark (commit index) covered a slot in which a follower had accepted a value at a ballot other
+     * than the leader's. The follower therefore did not mark the slot as chosen.
      */
     WATERMARK_NOT_BELIEVED,
 
@@ -105,7 +105,7 @@ public enum Situation {
     PROVIDER_CHANGED,
     /** A node trimmed less than its new snapshot allowed, because it was sending an older snapshot to a member. */
     TRIM_HELD_BY_TRANSFER,
-    /** A node started from a journal whose first records were trimmed. */
+    /** A node started from a journal whose oldest records had been trimmed (deleted). */
     TRIMMED,
     /** A node started from a journal in which a segment reused the file of an earlier, trimmed segment. */
     SEGMENT_USED_AGAIN,
@@ -193,8 +193,8 @@ public enum Situation {
     /** A node that had lost chosen values recovered by installing a peer's snapshot that covers them. */
     REBUILT_BY_SNAPSHOT,
     /**
-     * A node had lost its own vote for a slot, so the state of that slot was unknown to the node. Later, the state was
-     * known again.
+     * A node had lost its own vote for a slot, and therefore treated the slot's state as unknown. The node later
+     * learned the slot's state again.
      */
     UNKNOWN_SLOT_RESOLVED,
     /** A node whose disk had been wiped was refused by its peers, and stopped. */
@@ -219,7 +219,7 @@ public enum Situation {
      * configuration.
      */
     FOREIGN_DIRECTORY_REFUSED,
-    /** A node was started many times on an old copy of its disk, without reaching a peer. */
+    /** A node was started many times on an old copy of its disk, and reached no peer during those starts. */
     OLD_COPY_STARTED_OFTEN,
     /** A call reached a quiescent group (an idle group that sends no messages) on a host. */
     QUIESCENT_GROUP_CALLED,

@@ -42,12 +42,15 @@ final class SnapshotFacts {
         triedUpTo = Math.max(triedUpTo, id.slot());
     }
 
-    /** Checks a snapshot that is about to be promoted to verified. */
+    /** Checks a snapshot that is about to be marked as verified. */
     void settles(SnapshotStore.Id id) {
         checkWritten(id);
     }
 
-    /** Checks that the state machine's own store covers the snapshots that are about to be deleted. */
+    /**
+     * Checks that the state machine's own store already contains the state of the snapshots that are about to be
+     * deleted.
+     */
     void discardsBefore(long slot) {
         check(
                 slot <= storedUpTo,

@@ -25,7 +25,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     private static final int COMMANDS_MAX = 16;
     private static final int COPIES = 5;
 
-    /** An immutable copy of a context, because the original context object is reused. */
+    /** An immutable copy of a {@code Context}. A copy is needed because the original object is reused. */
     record Place(long slot, Instant logTime, int version, long session) implements Context {
         Place(Context at) {
             this(at.slot(), at.logTime(), at.version(), at.session());

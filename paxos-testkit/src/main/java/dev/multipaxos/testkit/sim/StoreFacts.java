@@ -134,7 +134,8 @@ final class StoreFacts {
     }
 
     /**
-     * {@return whether the state machine reports a new store as lost; only then may the simulation delete the store}
+     * {@return whether {@code open} returns {@code LOST} for a new store} Only then may the simulation delete the
+     * store, because the node could not otherwise notice the loss.
      */
     boolean mayBeLost() {
         return reportsLost;

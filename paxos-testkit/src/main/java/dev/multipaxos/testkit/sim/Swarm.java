@@ -74,8 +74,8 @@ record Swarm(
     static final int TICK_MICROS = 1_000;
 
     /**
-     * When the run with a given seed finds a deliberately injected bug, that seed is recorded in a test. No recorded
-     * seed is higher than this value.
+     * The upper bound for recorded seeds. A seed is recorded if its run finds a deliberately injected bug, so that a
+     * test can replay that run.
      */
     private static final long RECORDED_MAX = 1_000_000;
 
@@ -86,7 +86,8 @@ record Swarm(
     private static final int FRAME_BYTES_MAX = 1 << 20;
     /**
      * Faults that are not combined with membership changes. The simulation does not replace a node that loses its disk.
-     * Instead it counts the remaining nodes, and that count assumes a fixed membership.
+     * Instead it counts the remaining nodes to make sure that they still form a quorum. That count assumes a fixed
+     * membership.
      */
     private static final Set<Fault> NEED_FIXED_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
@@ -142,8 +143,8 @@ record Swarm(
             drawn.add(random.nextBoolean() ? Fault.LOSS : WITH_DUELS.get(random.nextInt(WITH_DUELS.size())));
         }
         if (size > VOTERS_SPARE_TWO && random.nextInt(8) == 0 && config.faults().contains(Fault.LATE_VOTER)) {
-            // LATE_VOTER has an effect only in a large cluster. Chance alone would rarely select both, so add the fault
-            // explicitly.
+            // LATE_VOTER has an effect only in a large cluster. Chance alone would rarely select this fault together
+            // with a large cluster, so add the fault explicitly.
             drawn.add(Fault.LATE_VOTER);
         }
         drawn.addAll(theme.faults(random, config.faults()));
@@ -260,9 +261,9 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run has leadership transfers. The result is always false for seeds from 0 to {@link
-     * #RECORDED_MAX}, so that the recorded seeds still find their bugs. For other seeds, a separate random generator
-     * decides.
+     * Decides whether the run has leadership transfers. The result is always false for seeds from 0 to
+     * {@link #RECORDED_MAX}. A transfer would change the run of a recorded seed, which might then no longer find its
+     * bug. For other seeds, a separate random generator decides.
      */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
@@ -353,7 +354,8 @@ record Swarm(
     }
 
     /**
-     * {@return whether the node is upgraded to the next application version at the start that {@code life} identifies}
+     * {@return whether the node is upgraded to the next application version at a given start} The number {@code life}
+     * identifies that start.
      */
     boolean isUpgraded(int node, int life) {
         long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ life;

@@ -11,8 +11,8 @@ import java.util.function.LongPredicate;
  * @param slot the value of {@code StateMachine.Context.slot}
  * @param logTime the value of {@code StateMachine.Context.logTime}
  * @param session the value of {@code StateMachine.Context.session}
- * @param ended a predicate on session ids. It tests whether the state machines had been notified of the session's end
- *     before this command was executed.
+ * @param ended a predicate on session ids. It is true for the sessions whose end had been reported to the state
+ *     machines before this command was executed.
  * @param <C> the command type
  */
 public record Timed<C>(C command, long slot, Instant logTime, long session, LongPredicate ended) {

@@ -74,7 +74,8 @@ public final class Violation extends RuntimeException {
     public String check() {
         int colon = what.indexOf(':');
         String head = colon < 0 ? what : what.substring(0, colon);
-        // A head that contains a dot is an exception's class name, which is less specific than the exception's message.
+        // If the text before the colon contains a dot, it is an exception's class name. That name alone is not specific
+        // enough, so the start of the exception's message is included.
         boolean exception = head.indexOf('.') > 0;
         return (exception ? what.split("[0-9]", 2)[0] : head).replaceAll("[0-9]+", "#");
     }

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The calls and checks of one group that runs a {@link Workload} on hosts. A group that is created again under the same
- * name gets a new instance.
+ * Makes and checks the calls to one group that runs a {@link Workload} on simulated hosts. A group that is created
+ * again under the same name gets a new instance.
  */
 final class WorkloadGroup {
 
@@ -32,7 +32,10 @@ final class WorkloadGroup {
     private final Map<Long, Bytes> commands = new HashMap<>(); // by call id
     private int lastPlainRead; // Reads without a query get negative call ids.
 
-    /** Creates a group. If {@code isLarge} is set, its snapshots are padded so that they need their own files. */
+    /**
+     * Creates a group. If {@code isLarge} is set, its snapshots are padded until they are too large for the host's
+     * journal and need their own files.
+     */
     WorkloadGroup(
             GroupChecker checker,
             GuardedWorkload<?, ?> workload,

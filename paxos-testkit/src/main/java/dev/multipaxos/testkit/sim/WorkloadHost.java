@@ -102,7 +102,10 @@ final class WorkloadHost extends SimulatedHost {
         machines.clear();
     }
 
-    /** The state machine into which a host restores a snapshot to verify it. The snapshot names its group. */
+    /**
+     * The state machine into which a host restores a snapshot to verify it. The snapshot starts with the id of its
+     * group.
+     */
     private final class SnapshotVerifier implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {

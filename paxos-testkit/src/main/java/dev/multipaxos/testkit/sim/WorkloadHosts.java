@@ -48,7 +48,7 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
 
     /**
      * Defines one group type per workload, and returns {@code count} group names, which are assigned to the workloads
-     * round-robin. A {@link GroupWorkload} supplies the names of its own groups. A group with any other name may be
+     * round-robin. A {@link GroupWorkload} supplies the names of its own groups. Each of the remaining groups may be
      * created with any workload that is not a {@code GroupWorkload}.
      */
     List<String> define(List<? extends Workload<?, ?>> workloads, int count) {

@@ -54,7 +54,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_stale_read_is_found_and_blamed_together_with_the_write_that_it_missed() {
+    void a_stale_read_is_reported_together_with_the_write_that_it_missed() {
         assertBlames(
                 verdict(map().answered(1, 1, 2, put("y", 7), NONE)
                         .answered(1, 3, 4, put("x", 1), NONE)
@@ -115,8 +115,9 @@ class LinearizabilityCheckerTest {
                 2L);
     }
 
+    /** The call's effect also cannot be undone, and cannot precede the call's invocation. */
     @Test
-    void a_call_of_unknown_outcome_cannot_take_effect_twice_be_undone_or_precede_its_invocation() {
+    void a_call_of_unknown_outcome_takes_effect_at_most_once() {
         assertBlames(
                 counter(new HistoryBuilder<Integer, Integer>()
                         .unknown(1, 1, 2, 1)
@@ -183,6 +184,7 @@ class LinearizabilityCheckerTest {
                 3L);
     }
 
+    /** Two equal commands overlap, and the search ignores their results. The one invoked later returns first. */
     @Test
     void equal_commands_with_ignored_results_may_be_ordered_by_return_time() {
         List<Operation<Integer, Integer>> operations = new HistoryBuilder<Integer, Integer>()
@@ -267,6 +269,7 @@ class LinearizabilityCheckerTest {
         assertExplains(verdict(map().answered(1, 1, 2, put("x", 1), NONE).answered(2, 2, 3, get("x"), NONE)), 2L, 1L);
     }
 
+    /** A partition is a part of the history that the checker searches separately. */
     @Test
     void the_orders_found_per_partition_are_merged_into_one_order_that_respects_real_time() {
         assertExplains(
@@ -298,8 +301,8 @@ class LinearizabilityCheckerTest {
     }
 
     /**
-     * Builds a hard history: each order of the overlapping calls gives a different queue, and no order explains the
-     * response.
+     * Builds a history that is expensive to check. Each order of the overlapping calls gives a different queue, and
+     * none of these orders produces the response of the last call, so the checker must try them all.
      */
     private static HistoryBuilder<Integer, Integer> hard(int calls) {
         HistoryBuilder<Integer, Integer> historyBuilder = new HistoryBuilder<>();

@@ -21,7 +21,7 @@ class LongTransactionHistoryTest {
     private final List<Transaction<String, Integer>> history = new ArrayList<>();
 
     @Test
-    void one_stale_read_after_a_long_history_is_a_cycle_of_two() {
+    void a_stale_read_after_a_long_history_is_reported_as_a_cycle_of_two_transactions() {
         for (int i = 0; i < LENGTH; i++) {
             add(i, i + 3, List.of(Step.read("r", i % 5 == 0 ? null : i - 1), Step.write("r", i % 5 == 4 ? null : i)));
         }
@@ -37,7 +37,7 @@ class LongTransactionHistoryTest {
     }
 
     @Test
-    void many_readers_that_all_end_before_many_appenders_begin_are_serializable() {
+    void a_history_of_many_reads_followed_by_many_appends_is_serializable() {
         for (int i = 0; i < LENGTH / 2; i++) {
             add(0, 1, List.of(Step.readList("x", List.of())));
         }

@@ -42,7 +42,7 @@ class PlantedAnomaliesTest {
                 .toList());
     }
 
-    /** {@return the last read, changed to return an old value that no order can explain} */
+    /** {@return the last read, changed to return an old value that no valid order of the operations can produce} */
     private static Operation<Command<String, Integer>, Optional<Integer>> stale(
             History<Command<String, Integer>, Optional<Integer>> history) {
         List<Operation<Command<String, Integer>, Optional<Integer>>> writes = history.operations().stream()

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the {@link LinearizabilityChecker} and the {@link WitnessChecker} on random histories. The verdicts are
- * compared with known results and with the verdicts of the {@link Oracle}.
+ * compared with known results and with the verdicts of the {@link Oracle}, a brute-force checker.
  */
 class RandomHistoriesTest {
 
@@ -216,9 +216,9 @@ class RandomHistoriesTest {
     /**
      * Checks that the counterexample is minimal. The operations in the counterexample are called <i>blamed</i>. An
      * operation is <i>excused</i> if it may be omitted and its response is ignored. An order <i>explains</i> operations
-     * if it respects real time and produces their responses. No order may explain the blamed operations, even if all
-     * other operations are excused. If any one blamed operation is excused too, some order must explain the remaining
-     * blamed operations.
+     * if it respects real time and produces their responses. The method checks two conditions. First, no order explains
+     * the blamed operations, even if all other operations are excused. Second, if any one blamed operation is excused
+     * too, some order must explain the remaining blamed operations.
      */
     private static <S, C, R> void assertBlamesTheFewest(
             Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String description) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class TransactionCheckerTest {
 
     @Test
-    void two_transactions_that_miss_each_others_write_are_reported_edge_by_edge() {
+    void the_report_lists_each_dependency_when_two_transactions_miss_each_others_write() {
         List<Transaction<String, Integer>> history = List.of(
                 new Transaction<>(
                         1,
@@ -98,15 +98,16 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void an_element_that_no_read_shows_is_ordered_after_all_elements_that_were_read() {
+    void an_appended_element_that_is_never_read_is_ordered_after_those_that_are_read() {
         Run run = new Run().ok(append("x", 1), append("y", 1));
         run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
         run.ok(append("y", 2), list("x", 1)).ok(list("y", 2)).has(Kind.G1C, Kind.WRONG_READ);
         run.ok(list("x", 1), list("y", 1)).isSerializable();
     }
 
+    /** Of any two reads, one must be a prefix of the other. No read may contain an unwritten or duplicate element. */
     @Test
-    void reads_of_a_list_must_be_prefixes_of_each_other_without_unwritten_or_duplicate_elements() {
+    void reads_of_a_list_must_be_consistent() {
         Run run = new Run().ok(append("x", 1)).ok(append("x", 2)).ok(list("x", 1, 2));
         run.ok(list("x", 2, 1)).has(Kind.INCOMPATIBLE_ORDER, Kind.WRONG_READ);
         run.ok(list("x", 1, 2, 3)).has(Kind.NEVER_WRITTEN, Kind.NEVER_WRITTEN);
@@ -136,8 +137,9 @@ class TransactionCheckerTest {
         }
     }
 
+    /** At the same timestamp, read-only transactions are ordered after writers. Two writers must not conflict. */
     @Test
-    void at_one_timestamp_readers_come_last_and_writers_must_not_conflict() {
+    void transactions_may_share_a_timestamp() {
         Transaction<String, Integer> writer = at(1, 0, 5, 7, write("r", 1));
         assertThat(kindOf(writer, at(2, 6, 9, 7, read("r", 1)))).isEmpty();
         assertThat(kindOf(writer, at(2, 0, 9, 7, read("r", null)))).contains(Kind.WRONG_READ);
@@ -176,8 +178,9 @@ class TransactionCheckerTest {
                 .isPresent();
     }
 
+    /** Even that check rejects the history if the outcome of one of the two writes is unknown. */
     @Test
-    void written_values_may_repeat_only_in_the_timestamp_check_and_only_if_the_outcomes_are_known() {
+    void only_the_timestamp_check_allows_a_value_to_be_written_twice() {
         Run run = new Run().ok(write("r", 1));
         assertThat(byTimestamps(run.ok(write("r", 1)).history(), Order.ANY)).isEmpty();
         assertThatIllegalArgumentException()
@@ -207,8 +210,9 @@ class TransactionCheckerTest {
                 .withMessageContaining("T0, whose outcome is unknown");
     }
 
+    /** A key must not be used as both a list and a register, and a transaction must not end before it begins. */
     @Test
-    void using_a_key_as_both_list_and_register_is_rejected_and_so_is_ending_before_beginning() {
+    void malformed_transactions_are_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isSerializable())
                 .withMessageContainingAll("x is used both as a list and as a register", "T1 = ");

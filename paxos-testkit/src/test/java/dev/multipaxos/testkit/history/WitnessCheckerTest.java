@@ -15,7 +15,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests hand-written histories and logs that contain anomalies. The arguments of an operation are: client, invocation
+ * Tests the checker that compares the clients' history with the order in which the log executed the commands. The
+ * histories and logs are hand-written and contain anomalies. The arguments of an operation are: client, invocation
  * time, return time, command, response. The arguments of a log entry are: id, slot, index, time.
  */
 class WitnessCheckerTest {
@@ -154,8 +155,9 @@ class WitnessCheckerTest {
                 .contains("the call of #2 ");
     }
 
+    /** In the log, the command must follow all commands that returned before it was invoked. */
     @Test
-    void a_command_of_unknown_outcome_must_follow_those_that_returned_before_its_invocation() {
+    void a_command_of_unknown_outcome_must_respect_real_time() {
         counter.answered(1, 1, 2, 1, 2).unknown(2, 3, 4, 1);
         log.executed(2, 1, 0);
         log.executed(1, 2, 0);

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates ledgers that each have one bug, and checks that the failure message identifies the problem, the slot and
- * the node.
+ * Simulates ledgers (example state machines) that each have one bug, and checks that the failure message identifies the
+ * problem, the slot and the node.
  */
 class BrokenLedgersTest {
 
@@ -67,7 +67,10 @@ class BrokenLedgersTest {
         }
     }
 
-    /** A workload whose snapshots are not canonical, so that only responses can be compared. */
+    /**
+     * A workload whose snapshots are not canonical: equal states may give different bytes. The simulation can therefore
+     * compare only the responses.
+     */
     private static final class Opaque extends Broken {
         Opaque(Supplier<Ledger> machine) {
             super(machine);

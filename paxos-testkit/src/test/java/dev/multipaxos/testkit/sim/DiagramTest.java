@@ -93,7 +93,7 @@ class DiagramTest {
     }
 
     @Test
-    void a_truncated_trace_is_drawn_with_the_node_states_from_before_its_first_step() {
+    void a_truncated_trace_starts_with_the_state_that_each_node_had_at_that_point() {
         Trace trace = new Trace(2, 2, step -> {});
         trace.add(new Step.AtNode(1, 1, 1, Step.Kind.START, "starts"));
         trace.add(new Step.AtNode(2, 2, 1, Step.Kind.LEAD, "leads"));

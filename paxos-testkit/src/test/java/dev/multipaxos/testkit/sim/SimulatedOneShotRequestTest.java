@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests one-shot requests and disconnects in the simulated transport. */
+/** Tests disconnects and one-shot requests (a single request on a connection of its own) in the simulated transport. */
 class SimulatedOneShotRequestTest {
 
     private static final SimulationConfig THREE_NODES = new SimulationConfig(3, 3, List.of());

@@ -80,8 +80,9 @@ class SimulationConfigTest {
                 .withMessageStartingWith(expectedMessage);
     }
 
+    /** A forced fault is always selected. Suppressing faults changes none of the run's other random choices. */
     @Test
-    void a_forced_fault_is_always_selected_and_excluding_faults_changes_no_other_random_choice() {
+    void faults_can_be_forced_or_suppressed() {
         SimulationConfig forced = SimulationConfig.parse("faults=none,force=LOSS");
         Swarm with = Swarm.draw(new SplittableRandom(4), SimulationConfig.DEFAULT, 4, 18);
         Swarm without = Swarm.draw(new SplittableRandom(4), SimulationConfig.DEFAULT.withWithout(with.faults()), 4, 18);

@@ -58,8 +58,7 @@ class WitnessedSnapshotTest {
      * the disk dropped a write.
      */
     @Test
-    void an_install_record_that_survives_without_its_snapshot_is_allowed_if_the_disk_lost_the_snapshot()
-            throws StorageException {
+    void an_install_record_without_its_snapshot_is_allowed_after_a_lost_write() throws StorageException {
         int found = 0;
         for (long seed = 1; seed <= 10; seed++) {
             found += new WitnessedSnapshotTest().losesBothPowerAndSnapshot(new SplittableRandom(seed));

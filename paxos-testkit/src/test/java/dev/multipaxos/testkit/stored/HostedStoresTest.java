@@ -58,6 +58,7 @@ class HostedStoresTest {
                 .hasMessageMatching(".* store: host \\d.*`open` returned .* \\(group \"g\\d\"\\)");
     }
 
+    /** The group type is declared as stored, but the workload does not override {@code stateMachine(Place)}. */
     @Test
     void a_stored_type_whose_workload_ignores_the_place_is_rejected() {
         Tallies workload = new Tallies(
