@@ -182,8 +182,8 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /**
-     * Tells the two kinds of backup apart. A backup of standalone nodes always has a slot number. A backup of hosts has
-     * one only if it contains groups.
+     * Tells the two kinds of backup apart. A backup of standalone nodes lists no groups and always has a slot number. A
+     * backup of hosts either lists groups or has no slot number.
      */
     private static boolean isOfHosts(BackupResult result) {
         return !result.groups().isEmpty() || result.slot() == 0;

@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
 final class Change {
     private static final long POLL_MILLIS = 100;
     private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
-    // If only the numbers in the progress message change, and the stage stays the same, the message is printed only
-    // once in this many polls.
+    // While a change stays in one stage, updates of its progress are printed only once in this many polls.
     private static final int POLLS_PER_LINE = 10;
 
     @Option(

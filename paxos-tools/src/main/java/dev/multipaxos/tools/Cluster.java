@@ -138,10 +138,10 @@ record Cluster(
 
     private Operator operator() {
         NettyOptions options = NettyOptions.defaults()
-                // These queue limits must be large enough for the largest frame, but the tool never reaches them.
+                // The transport requires queues that can hold the largest frame. The tool never fills them.
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                // Half of the timeout, because a whole request may take twice as long as the handshake deadline.
+                // A whole request may take twice the handshake deadline, so that deadline is half of the timeout.
                 .withHandshakeDeadline(half())
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);

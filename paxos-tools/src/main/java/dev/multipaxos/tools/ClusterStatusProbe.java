@@ -55,7 +55,10 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
                 .toList();
     }
 
-    /** {@return whether every member responds, is ready, is not rebuilding, and can reach all other members} */
+    /**
+     * {@return whether every member responds, is ready, is not rebuilding data that its disk has lost, and can reach
+     * all other members}
+     */
     boolean isHealthy() {
         return answers.values().stream()
                 .map(Answer::status)

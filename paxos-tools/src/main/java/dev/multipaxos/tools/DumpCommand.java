@@ -115,7 +115,7 @@ final class DumpCommand extends DirectoryCommand {
         }
 
         private boolean isLeftOut(int id, long slotFrom, long slotTo) {
-            // The reader has closed the pipe. For example, `head` does so when the journal is large.
+            // The program that reads the output has closed the pipe, as `head` does after its last line.
             if (out.checkError()) {
                 throw new CommandFailed(CommandFailed.FAILED, "");
             }

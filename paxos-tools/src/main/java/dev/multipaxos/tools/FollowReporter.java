@@ -10,8 +10,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
 /**
- * Prints the events of {@code paxos backup --follow}. It also prints the lag periodically and whenever a stall begins
- * or ends.
+ * Prints the events of {@code paxos backup --follow}. It also prints how far the backup lags behind the cluster:
+ * periodically, and whenever the backup stalls or resumes.
  */
 final class FollowReporter implements FollowListener {
     private final Output output;

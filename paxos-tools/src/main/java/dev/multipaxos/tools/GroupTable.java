@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * The groups of a host cluster, combined from the listings of all responding hosts. Listing the groups does not wake
- * idle ones.
+ * The groups of a cluster of hosts, combined from the listings of all responding hosts. Requesting a listing does not
+ * make idle groups resume their heartbeats.
  *
  * @param rows the groups, sorted by name
  * @param isComplete false if an authorizer has hidden any group

@@ -39,7 +39,7 @@ record HostSurvey(ClusterStatusProbe catalog, SortedMap<Integer, HostStatus> sta
         return new HostSurvey(new ClusterStatusProbe(catalog.list(), answers), statuses);
     }
 
-    /** {@return whether the catalog is healthy, every host is ready, and no host reports a problem of its groups} */
+    /** {@return whether the catalog is healthy, every host is ready, and no host reports a problem with its groups} */
     boolean isHealthy() {
         return catalog.isHealthy()
                 && statuses.values().stream()

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that specify which member of a new cluster to restore, and into which directory. */
+/** The options with which a restore creates one member of a new cluster, such as the member's id and directory. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class NewMember {
 
@@ -112,8 +112,8 @@ final class NewMember {
 
     /**
      * {@return whether the user wants to create a member} The result is true if any of {@code --to}, {@code --node} and
-     * {@code --members} was given. A user that forgets {@code --to} therefore gets an error, instead of output that
-     * looks like a finished restore.
+     * {@code --members} was given. Without any of them, the command only describes the data. A user who forgets just
+     * {@code --to} thus gets an error, instead of a description that looks like a finished restore.
      */
     boolean isWanted() {
         return to != null || members != null || node != 0;

@@ -110,8 +110,8 @@ final class RangesCommand {
     }
 
     /**
-     * Fails with advice if the file is a backup of ranges. Without this check, the commands for ordinary backups would
-     * report such a file as damaged.
+     * Fails with advice if the file is a backup of ranges, which {@code paxos ranges backup} writes. Without this
+     * check, the commands for ordinary backups would report such a file as damaged.
      */
     static void rejectRangesBackup(Path file, String command) throws IOException {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/** Prints what a restore or a recovery of hosts does with each group. */
+/** Prints the outcome for each group when hosts are restored from a backup or recovered from surviving directories. */
 final class RestoredGroups {
 
     private RestoredGroups() {}
@@ -44,7 +44,7 @@ final class RestoredGroups {
         }
     }
 
-    /** Adds the fields that describe the groups. They are omitted for nodes. */
+    /** Adds the JSON fields that describe the groups. Adds nothing for standalone nodes. */
     static void write(JsonGenerator json, Restoration restoration) throws IOException {
         if (!restoration.isOfHosts()) {
             return;

@@ -61,7 +61,7 @@ final class SafeToStopCommand implements Callable<Integer> {
         });
     }
 
-    /** Evaluates the stop safety from the statuses of some of the responding members. */
+    /** Evaluates which members are safe to stop, using only the statuses of the members that match {@code running}. */
     interface Rule {
         StopSafety evaluate(IntPredicate running);
     }

@@ -179,7 +179,10 @@ final class StatusCommand implements Callable<Integer> {
 
     // ---- JSON output ----
 
-    /** Writes the status of nodes or of one group. {@code ids} maps member ids to the ids that users know. */
+    /**
+     * Writes the status of standalone nodes or of one group. {@code ids} maps member ids to the ids that users know,
+     * which for a group are host ids.
+     */
     static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterStatusProbe members)
             throws IOException {
         json.writeStartObject();

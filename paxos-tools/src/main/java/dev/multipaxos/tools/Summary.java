@@ -25,7 +25,7 @@ final class Summary implements DirectoryVisitor {
     record Identity(int node, long storageId, @Nullable BootstrapConfig founding) {}
 
     /**
-     * The contents of the manifest.
+     * The contents of the manifest, the file that lists the journal's files.
      *
      * @param bootCount the number of times the storage was opened
      * @param durable a journal position below which all records were durable

@@ -22,7 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Scans the directory of a surviving member without modifying it. */
+/** Scans the data directory of a member that has survived the loss of its cluster. The directory is not modified. */
 final class SurvivingReplica implements DirectoryVisitor {
     private final Path directory;
     private int node;
@@ -36,7 +36,7 @@ final class SurvivingReplica implements DirectoryVisitor {
     private long storageId;
     private long snapshotSlot;
     private SlotRanges readable = SlotRanges.EMPTY;
-    // The storage id that this member has recorded for each peer.
+    // The storage id (the random id of a data directory) that this member has recorded for each peer.
     private final Map<Integer, Long> peers = new HashMap<>();
 
     private SurvivingReplica(Path directory) {

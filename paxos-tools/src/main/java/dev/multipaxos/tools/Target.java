@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param operator sends requests to the nodes, the hosts' catalog, or the group
  * @param isHosts whether the members are hosts
- * @param group the name of the selected group of the hosts; null if there is none
+ * @param group the name of the selected hosted group; null if there is none
  */
 record Target(Operator operator, boolean isHosts, @Nullable String group) {
 
@@ -32,7 +32,7 @@ record Target(Operator operator, boolean isHosts, @Nullable String group) {
         return !isHosts ? "" : group == null ? " of the catalog" : " of group " + PeerText.quoted(group);
     }
 
-    /** Fails if a group of hosts is selected for a command that applies to whole hosts. */
+    /** Fails if {@code --group} selects a hosted group. Used by commands that apply to whole hosts. */
     void requireNoGroup(String command) {
         if (group != null) {
             throw new CommandFailed(CommandFailed.USAGE, command + " applies to all groups of a host: omit --group");
@@ -47,7 +47,7 @@ record Target(Operator operator, boolean isHosts, @Nullable String group) {
         }
     }
 
-    /** {@return the name of the selected group} Fails unless a group of hosts is selected. */
+    /** {@return the name of the selected group} Fails unless {@code --group} selects a hosted group. */
     String requireGroup(String command) {
         requireHosts(command);
         if (group == null) {

@@ -174,7 +174,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void a_backup_directory_with_a_corrupt_log_is_restored_only_with_allow_incomplete() throws Exception {
+    void restoring_a_backup_with_a_corrupt_log_requires_the_allow_incomplete_option() throws Exception {
         Path kept = directory.resolve("kept");
         Bookmark last = new Bookmark();
         try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {

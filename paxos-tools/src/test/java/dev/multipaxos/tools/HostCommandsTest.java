@@ -36,7 +36,7 @@ class HostCommandsTest {
     private static final GroupType<Counter, Long, Long> COUNTER =
             GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
 
-    /** The name contains a right-to-left override, which must not reach a terminal. */
+    /** A group name that contains the Unicode right-to-left override character, which must not reach a terminal. */
     private static final String NAME = "a \"b\" \u00e9" + Character.toString(0x202e) + "c";
 
     private static final String QUOTED = "\"a \\\"b\\\" \u00e9\\u202ec\"";
@@ -174,7 +174,8 @@ class HostCommandsTest {
         assertFails(1, "NOT SAFE", "safe-to-stop", "1,2");
         hosts.get(0).create(COUNTER, "single", 1).join();
         await(() -> run("safe-to-stop").out().contains("would lose their majority"));
-        // Another leader could stop at the failing command before host 1 learns that the command is chosen.
+        // The next command makes the state machine throw. Let host 1 lead, because another leader could stop at that
+        // command before host 1 learns that the command is chosen.
         eventually("transfer", "1", "--group", "7");
 
         hosts.get(0)
@@ -199,8 +200,8 @@ class HostCommandsTest {
         hosts.get(0).group(COUNTER, "g2").prefer(3).join();
         await(() -> leaderOf("g0") == 1 && leaderOf("g1") == 1 && leaderOf("g2") == 3);
 
-        // Both g0 and g1 move away from their preferred leader, host 1. The operator's transfer of g0 must last,
-        // whereas g1 returns when host 1 is preferred again.
+        // Both g0 and g1 move away from their preferred leader, host 1. An operator transfers g0, and that transfer
+        // must last. For g1 only the preference changes, so g1 returns when host 1 is preferred again.
         assertThat(eventually("transfer", "2", "--group", "g0")).contains("host 2 is the leader of group \"g0\"");
         assertThat(eventually("transfer", "--from", "3")).contains("host 3 leads no group");
         hosts.get(0).group(COUNTER, "g1").prefer(2).join();

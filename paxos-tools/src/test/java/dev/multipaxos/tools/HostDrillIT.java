@@ -35,9 +35,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The disaster drill for hosts, with real processes. It backs up 1,000 groups under load, and then kills and wipes two
- * of the three hosts. It restores the full backup and the continuous backup, recovers from the survivor, and compares
- * every group of each new cluster with the commands that were acknowledged.
+ * Rehearses the recovery of hosts from a disaster, with real processes. It backs up 1,000 groups under load, and then
+ * kills and wipes two of the three hosts. It then creates three new clusters: from the full backup, from the continuous
+ * backup, and from the surviving host. Every group of each new cluster is compared with the commands that were
+ * acknowledged.
  */
 class HostDrillIT {
     private static final int GROUPS = 1_000;

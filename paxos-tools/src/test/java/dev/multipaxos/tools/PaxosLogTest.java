@@ -224,6 +224,7 @@ class PaxosLogTest {
         assertThat(on("inspect").code()).isEqualTo(1);
     }
 
+    /** A recycled segment reuses the file of a trimmed segment. A torn tail is a write that a crash has cut short. */
     @Test
     void old_records_in_a_recycled_segment_are_neither_corruption_nor_a_torn_tail() throws IOException {
         Path last = recycleSegment();

@@ -35,8 +35,9 @@ class RotateKeysCommandTest {
                 .start();
     }
 
+    /** Also checks that a rotation fails if the key file is missing. */
     @Test
-    void a_rotation_finishes_on_an_idle_member_and_a_witness_but_fails_if_the_key_file_is_missing() throws IOException {
+    void a_rotation_finishes_on_an_idle_member_and_on_a_witness() throws IOException {
         List<String> addresses = Ports.freeAddresses(2);
         String at = addresses.get(0);
         Path keys = Files.writeString(files.resolve("keys"), "old " + "1".repeat(64) + "\n");
