@@ -31,8 +31,9 @@ import java.util.function.Consumer;
  * abandons the session, so that the group can become idle. The next command opens a new session. If the state machine
  * implements {@code sessionEnded}, the session is kept alive until the client is closed.
  *
- * <p><b>Watches.</b> A watch follows its group across failovers, restarts and moves, and {@linkplain Watch#ended ends}
- * with {@link PaxosException.NotHere} when the group is removed. The replica that serves a watch does not become idle.
+ * <p><b>Watches.</b> A watch reports each change of a query's result. It follows its group across failovers, restarts
+ * and moves, and {@linkplain Watch#ended ends} with {@link PaxosException.NotHere} when the group is removed. A replica
+ * does not become idle while it serves a watch.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete like
  * those of a {@link PaxosClient}: a stage that is chained to a future must be fast, or must be chained with one of the
@@ -172,7 +173,7 @@ public final class HostClient implements AutoCloseable {
     /** Configures a client. {@link #servers} is required. Not thread-safe. */
     public static final class Builder {
 
-        /** Supplies the defaults and the validation. Its codecs are unused. */
+        /** The builder that supplies the defaults and validates the settings. Its codecs are never used. */
         private final PaxosClient.Builder<?, ?> delegate =
                 PaxosClient.builder(Codec.int64(), Codec.int64()).group(BootstrapConfig.CATALOG);
 

@@ -41,10 +41,10 @@ import org.slf4j.LoggerFactory;
  * 16 KiB) and another for bulk data, such as snapshots. A client connects to the same port as the nodes do, and
  * receives its responses on the connection that it opened.
  *
- * A frame whose length exceeds the limit is rejected before any memory is allocated for it, and the first checksum
- * mismatch closes the connection. Until the handshake completes on both sides, the limit is 64 KiB regardless of the
- * configured frame size. A connection that receives no data for three ping intervals is closed. The frame layout is
- * described in {@code docs/internals/transport.md}.
+ * A frame is one message on a connection. A frame whose length exceeds the size limit is rejected before any memory is
+ * allocated for it, and the first checksum mismatch closes the connection. Until the handshake completes on both sides,
+ * the limit is 64 KiB regardless of the configured frame size. A connection that receives no data for three ping
+ * intervals is closed. The frame layout is described in {@code docs/internals/transport.md}.
  *
  * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. While
  * there are host names to resolve, it also runs the thread {@code paxos-netty-resolver}. The methods {@link #start} and
@@ -201,8 +201,8 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Connects to a peer as a client and requests the member list. This request needs no permission and does not
-     * disturb the node's existing connections.
+     * Tests whether a new connection to a peer works, by connecting as a client and requesting the member list. This
+     * request needs no permission and does not disturb the node's existing connections.
      */
     private void probe(Receiver receiver, String address, Consumer<String> done) {
         try {

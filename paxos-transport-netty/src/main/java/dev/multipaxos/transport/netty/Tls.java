@@ -99,7 +99,7 @@ public final class Tls {
      *
      * @param namePatterns patterns such as {@code meta-*.meta.prod.svc} or {@code spiffe://example.org/sa/meta}, which
      *     replace any earlier ones. A {@code *} matches one or more characters within one label or path segment. One
-     *     entry may be {@code multipaxos://CLUSTER}: a process with a machine certificate then also accepts the
+     *     entry may be {@code multipaxos://CLUSTER}. A process with a machine certificate then also accepts the
      *     {@code multipaxos://} certificates of that cluster's nodes and clients
      * @return the changed copy
      * @throws IllegalArgumentException if a pattern is malformed, or matches every name that one of the client patterns
@@ -112,8 +112,9 @@ public final class Tls {
     }
 
     /**
-     * Sets the names of the machine certificates that may connect as clients. Only members need this setting. The
-     * authorizer receives the name that matches the earliest pattern, with DNS names in lower case.
+     * Sets the names of the machine certificates that may connect as clients. Only members need this setting. If a
+     * certificate has several matching names, the authorizer receives the name that matches the earliest pattern. DNS
+     * names are converted to lower case.
      *
      * @param namePatterns patterns for DNS names or SPIFFE ids, as in {@link #withMembers}, which replace any earlier
      *     ones

@@ -59,9 +59,10 @@ class ClientRetryTest {
         return client.cluster.requests.get(client.cluster.requests.size() - 1).member();
     }
 
+    /** Also checks that a success resets the delay. */
     @ParameterizedTest
     @EnumSource
-    void refused_connections_are_retried_at_a_steady_rate_and_quickly_after_a_success(Kind kind) {
+    void refused_connections_are_retried_at_a_steady_rate(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             ModelCluster.MEMBERS.forEach(client.cluster::stop);
 
@@ -76,9 +77,10 @@ class ClientRetryTest {
         }
     }
 
+    /** Also checks that a success resets the delay. */
     @ParameterizedTest
     @EnumSource
-    void a_command_without_a_leader_is_retried_at_a_steady_rate_and_quickly_after_a_success(Kind kind) {
+    void a_command_is_retried_at_a_steady_rate_while_there_is_no_leader(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
             client.cluster.elect(0);
@@ -124,7 +126,8 @@ class ClientRetryTest {
 
             client.loop.runFor(RETRY_INTERVAL.multipliedBy(16 * 150));
 
-            // Requests also go to followers, which refuse them, and some requests are keep-alives.
+            // Count only the commands that reach the leader. Other requests are keep-alives, or go to followers, which
+            // refuse them.
             List<Duration> times = client.cluster.requests.stream()
                     .filter(request -> request.member() == 1 && request.message() instanceof Submit)
                     .map(ModelCluster.Request::time)
@@ -207,9 +210,10 @@ class ClientRetryTest {
         }
     }
 
+    /** Also checks that a success resets the delay. */
     @ParameterizedTest
     @EnumSource
-    void a_failing_watch_is_retried_every_32_seconds_and_quickly_after_a_success(Kind kind) {
+    void a_failing_watch_is_retried_every_32_seconds(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             List<Object> seen = new ArrayList<>();
             client.cluster.rejection = Status.OVERLOADED;

@@ -206,7 +206,7 @@ public final class FakeCluster implements AutoCloseable {
                 }
                 try {
                     ClientMessage message = ClientCodec.decode(frame);
-                    // Every connection starts with a Describe request.
+                    // Do not count Describe requests, because every connection starts with one.
                     frames += message instanceof ClientMessage.Describe ? 0 : 1;
                     handle(connection, message);
                 } catch (WireException e) {

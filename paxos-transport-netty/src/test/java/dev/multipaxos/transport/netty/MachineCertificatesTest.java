@@ -67,7 +67,7 @@ class MachineCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void nodes_without_ids_authenticate_each_other() throws IOException {
+    void nodes_whose_certificates_have_no_node_id_authenticate_each_other() throws IOException {
         try (FakeNode member = started(0, "DNS:meta-0.svc", MEMBERS)) {
             assertThat(member.transport.certifiedNode()).isZero();
             assertCaller(member, member, "node/meta-0.svc");

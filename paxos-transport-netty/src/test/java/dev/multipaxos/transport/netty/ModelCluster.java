@@ -64,7 +64,10 @@ public final class ModelCluster {
     /** These members accept connections and answer pings, but ignore requests. */
     public final Set<Integer> hung = new HashSet<>();
 
-    /** These members respond to lookups, but refuse each query after five seconds because no majority confirms it. */
+    /**
+     * These members respond to {@code Locate} requests, but refuse each query after five seconds because no majority
+     * confirms it.
+     */
     final Set<Integer> isolated = new HashSet<>();
 
     /** Whether proposals are chosen immediately; otherwise they wait for {@link #chooseAll}. */
@@ -171,8 +174,8 @@ public final class ModelCluster {
     }
 
     /**
-     * Executes a command at most once. The lowest key in {@code results} is the session's highest acknowledged sequence
-     * number, and has an empty result.
+     * Executes a command at most once. {@code results} maps the session's sequence numbers to results. Its first entry
+     * is only a marker, which holds the highest sequence number that the client has acknowledged.
      */
     private Result apply(Command command, SortedMap<Long, Bytes> results) {
         long acknowledged = Math.max(command.acknowledgedBelow() - 1, results.isEmpty() ? 0 : results.firstKey());

@@ -491,8 +491,9 @@ class PaxosClientTest extends LeakChecked {
         }
     }
 
+    /** A server is unusable if it refuses the connection, or if it belongs to another group or cluster. */
     @Test
-    void servers_that_refuse_or_serve_another_group_or_cluster_are_logged_and_skipped() throws Exception {
+    void unusable_servers_are_logged_and_skipped() throws Exception {
         cluster.member(1).refusal = "no clients today";
         cluster.member(2).group = 9;
         try (PaxosClient<String, String> client = patient(1, 2, 3).start()) {
@@ -576,7 +577,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_callback_that_blocks_indirectly_on_a_call_is_released_at_the_deadline_of_that_call() throws Exception {
+    void a_callback_that_waits_indirectly_for_a_call_is_unblocked_at_the_deadline_of_that_call() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             CompletableFuture<Throwable> waited = whenAnswered(
                     client,
@@ -589,7 +590,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_callback_that_blocks_on_an_earlier_call_is_released_and_later_callbacks_run() throws Exception {
+    void a_callback_that_waits_for_an_earlier_call_is_unblocked_and_later_callbacks_run() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("session").get();
             cluster.member(1).responseMode = ResponseMode.IGNORES;

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** Tests nodes with and without TLS during a cluster's migration from plaintext to TLS. */
+/**
+ * Tests nodes with and without TLS during a cluster's migration from plaintext to TLS. A node passes through three
+ * stages: plaintext only, both, and TLS only.
+ */
 @Timeout(60)
 @Tag("long")
 class PlainTooTest extends LeakChecked {
@@ -94,7 +97,10 @@ class PlainTooTest extends LeakChecked {
         }
     }
 
-    /** Members of earlier versions mistake the TLS handshake for an oversized frame and close without a response. */
+    /**
+     * Members that run an earlier library version mistake the TLS handshake for an oversized frame and close without a
+     * response.
+     */
     @Test
     void a_node_falls_back_to_plaintext_if_the_peer_closes_the_connection_on_a_tls_handshake() throws IOException {
         try (FakeNode one = started(1, "both");

@@ -77,8 +77,7 @@ class SecondBootstrapClientTest extends LeakChecked {
 
     /** The server is outdated because it lacks a membership change that the client has seen. */
     @Test
-    void the_client_sends_no_writes_or_up_to_date_reads_to_a_server_that_lacks_a_change_the_client_has_seen()
-            throws Exception {
+    void an_outdated_server_gets_no_writes_or_up_to_date_reads() throws Exception {
         requireNoAnswerBeforeTheFirstIsBack();
     }
 

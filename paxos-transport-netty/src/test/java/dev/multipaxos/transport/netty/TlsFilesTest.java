@@ -121,8 +121,9 @@ class TlsFilesTest {
         assertThat(read(tls).credentials().certificate()).isEqualTo(signed.certificate());
     }
 
+    /** The formats are UTF-16, escaped line breaks, indented lines, and a missing final newline. */
     @Test
-    void utf16_escaped_line_breaks_indentation_and_a_missing_final_newline_are_read() throws IOException {
+    void unusual_text_formats_are_read() throws IOException {
         List<Function<String, byte[]>> forms = List.of(
                 text -> ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
                 text -> text.getBytes(StandardCharsets.UTF_16),
@@ -158,9 +159,9 @@ class TlsFilesTest {
         write("cert.pem", bundle.stream().map(Authority::pem).collect(Collectors.joining()));
     }
 
+    /** The bundle is in any order, and contains roots, duplicates and unrelated certificates. */
     @Test
-    void the_chain_from_a_bundle_is_unaffected_by_order_roots_duplicates_and_unrelated_certificates()
-            throws IOException {
+    void the_chain_is_extracted_from_an_untidy_bundle() throws IOException {
         Authority upper = authority.intermediate("upper");
         Authority lower = upper.intermediate("lower");
         Signed leaf = lower.sign(NODE);

@@ -97,7 +97,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void the_certified_node_is_the_only_node_id_in_the_certificate() throws IOException {
+    void the_transport_reports_a_certified_node_only_if_its_certificate_has_exactly_one_node_id() throws IOException {
         Tls several = files(authority.sign("multipaxos://orders/node/1", "multipaxos://orders/node/2"));
         Tls none = files(authority.sign("multipaxos://orders/client/shop"));
         try (NettyTransport unstarted = NettyTransport.tls(node(7));
@@ -113,7 +113,10 @@ class TlsTest extends LeakChecked {
         }
     }
 
-    /** Node 2 has a P-256 key, so it must also accept a kind of key that it does not have itself. */
+    /**
+     * With netty-tcnative on the class path, Netty would choose BoringSSL, which rejects the key type of node 1. Node 2
+     * has an ordinary P-256 key, but must still accept the key of node 1.
+     */
     @ParameterizedTest
     @CsvSource({"Ed25519, 255", "EC, 521"})
     void nodes_connect_with_tcnative_present_even_if_boringssl_rejects_their_key_type(String algorithm, int bits)
@@ -129,7 +132,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void nodes_with_unordered_bundles_and_an_underscore_in_the_cluster_name_connect() throws IOException {
+    void nodes_connect_despite_unordered_bundles_and_an_underscore_in_the_cluster_name() throws IOException {
         Authority upper = authority.intermediate("upper");
         Authority lower = upper.intermediate("lower");
         Authority.Signed leaf = lower.sign("multipaxos://my_orders/node/1");

@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
- * futures itself, because a handoff to another thread would cost more than all the other work. While the event loop
- * runs callbacks, it releases its lock on the pending calls, so other threads may access them. If a callback blocks, a
- * watchdog thread fails the calls whose deadline passes, and starts another thread to run the remaining callbacks
- * ({@code docs/decisions/0031}).
+ * futures itself, because a handoff to another thread would cost more than all the other work for a call. While the
+ * event loop runs callbacks, it releases its lock on the pending calls, so other threads may access them. If a callback
+ * blocks, a watchdog thread fails the calls whose deadline passes, and starts another thread to run the remaining
+ * callbacks ({@code docs/decisions/0031}).
  */
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);

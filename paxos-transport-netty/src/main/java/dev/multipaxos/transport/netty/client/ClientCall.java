@@ -22,9 +22,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * What a call asks for.
      *
      * @param freshness the freshness that a query requires; null for a command
-     * @param bookmark the caller's record of the last slot that it has seen, which the result advances
+     * @param bookmark the caller's record of the last slot that it has seen; it is advanced when the result arrives
      * @param nearest whether the query should go to the nearest replica
-     * @param known for a watch, the digest of the last result; otherwise 0
+     * @param known for a watch (a query that is repeated to report changes), the hash of the last result; otherwise 0
      */
     public record Request(
             @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known, boolean isFeed) {
@@ -116,7 +116,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return request.isFeed();
     }
 
-    /** {@return the requirements that a query sends to the given {@linkplain Route#hostedGroup group}} */
+    /**
+     * {@return the freshness requirements that are sent with a query to the given {@linkplain Route#hostedGroup group}}
+     */
     public ReadTerms terms(int hostedGroup) {
         Freshness freshness = Objects.requireNonNull(request.freshness());
         return termsOf(hostedGroup == 0 ? freshness : freshness.inGroup(hostedGroup));
@@ -136,7 +138,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return isWatch() && seen != null ? seen.group() : 0;
     }
 
-    /** Makes a watch's query return its result even if that result has not changed. */
+    /** Makes a watch's query return its result at once, instead of waiting until the result changes. */
     void stopLongPolling() {
         known = isWatch() ? Digest.NOTHING : 0;
     }
@@ -190,8 +192,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     }
 
     /**
-     * {@return for how long no member has confirmed this watch's result} The time counts from the first call of this
-     * method.
+     * {@return how long it has been since a member confirmed that this watch's result is current} The time counts from
+     * the first call of this method.
      */
     long unconfirmedNanos(long nowNanos) {
         if (!isUnconfirmed) {

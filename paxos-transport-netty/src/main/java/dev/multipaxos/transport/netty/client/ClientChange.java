@@ -19,7 +19,10 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
     private volatile Progress progress = new Progress(Stage.WAITING, 0, 0, "no member has responded yet");
     private volatile boolean cancelled;
 
-    /** The membership version when the change was first requested, or -1 until a member has reported it. */
+    /**
+     * The membership version (the slot of the last membership change) at the time when this change was first requested.
+     * It is -1 until a member has reported the version.
+     */
     private long base = -1;
     /** The leaders that may still propose the change. */
     private final PendingChangeLeaders leaders;

@@ -50,7 +50,10 @@ public final class ClientRuntime {
      */
     private final Set<GroupClient> busy = new LinkedHashSet<>();
 
-    /** The groups that only wait for watched results. There may be thousands, so they are checked less often. */
+    /**
+     * The groups whose only pending calls are watches, which wait for a query's result to change. There may be
+     * thousands, so they are checked less often.
+     */
     private final Set<GroupClient> watching = new LinkedHashSet<>();
 
     /** The groups that may have new requests to send. */
@@ -103,7 +106,10 @@ public final class ClientRuntime {
         }
     }
 
-    /** Runs an event handler. Until it returns, {@link #flush} has no effect, so no callback sees a partial update. */
+    /**
+     * Runs an event handler. Until it returns, {@link #flush} has no effect, so no application callback runs while the
+     * client's state is half updated.
+     */
     void handle(Runnable handler) {
         depth++;
         try {
@@ -186,13 +192,13 @@ public final class ClientRuntime {
         }
     }
 
-    /** Fails the calls whose deadline has passed. Another thread may call this on behalf of the loop. */
+    /** Fails the calls whose deadline has passed. Another thread may call this while the loop is in a callback. */
     void expire() {
         long now = connector.nanoTime();
         busy.forEach(group -> group.expire(now));
     }
 
-    /** Fails all pending and future calls. Another thread may call this on behalf of the loop. */
+    /** Fails all pending and future calls. Another thread may call this while the loop is in a callback. */
     void failAll() {
         closed = true;
         cluster.groups().forEach(GroupClient::failAll);

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's pending commands, and the session that assigns their sequence numbers. A command waits until it has a
  * number. It may then be sent any number of times with that number, and is executed at most once. Two commands never
- * share a number, and a command gets a new number only if it was never placed in a slot under its old number.
+ * share a number. A command gets a new number only if it never entered the log under its old number.
  *
  * Owned by one event loop.
  */
@@ -50,7 +50,7 @@ public final class CommandCalls {
     /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
     private long renewalFrame;
 
-    /** If the last frame was refused because a disk is full, a description of that disk; otherwise empty. */
+    /** Describes the full disk that caused the last frame to be refused. Empty if there was no such refusal. */
     private String diskFull = "";
 
     private @Nullable Runnable onSessionClosed;
@@ -204,8 +204,8 @@ public final class CommandCalls {
                                     "the leader is overloaded (Limits.pendingCalls, Limits.memoryBytes);"
                                             + " the command was not executed, try again later"));
                 } else {
-                    // An earlier submission may still be executed, so only the result of that submission can end the
-                    // call.
+                    // This submission was refused, but an earlier submission of the command may still be executed. The
+                    // call therefore must not fail as "not executed", and is sent again.
                     call.refused();
                     resend = true;
                     link.pause();

@@ -52,7 +52,7 @@ public final class GroupClient {
         return commands;
     }
 
-    /** {@return the reads that go to the leader, if there is one} */
+    /** {@return the reads that are sent to the leader whenever there is one} */
     public QueryCalls queries() {
         return queries;
     }
@@ -61,7 +61,7 @@ public final class GroupClient {
         return nearestReads;
     }
 
-    /** {@return whether any command or read should go to the leader, if there is one} */
+    /** {@return whether any pending command or read should be sent to the leader} */
     public boolean needsLeader() {
         return !commands.isEmpty() || commands.isRenewing() || !queries.isEmpty();
     }
@@ -70,7 +70,7 @@ public final class GroupClient {
         return isBusyBesidesNearestReads() || !nearestReads.isEmpty();
     }
 
-    /** {@return whether the group has nothing to do except to wait for watched results to change} */
+    /** {@return whether all pending calls are watches, which wait for a query's result to change} */
     boolean isOnlyWatching() {
         return !isBusyBesidesNearestReads() && nearestReads.isOnlyWatching();
     }
@@ -114,7 +114,7 @@ public final class GroupClient {
 
     /**
      * Sends the reads for the nearest replica to the leader instead. A watch's query then asks for an immediate
-     * response instead of waiting for a change, because the wait would look like an unresponsive leader.
+     * response instead of waiting for a change, because the client would mistake that wait for an unresponsive leader.
      */
     public void fallBackToLeader() {
         nearestReads.onLost();
@@ -142,7 +142,10 @@ public final class GroupClient {
 
     // ---- responses
 
-    /** Passes a response of the presumed leader to its calls, and returns whether the message is such a response. */
+    /**
+     * Handles a message from the member that the client presumes to be the leader. If the message is a response to
+     * calls, passes it to those calls and returns true.
+     */
     public boolean onResponse(ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
             restartWait();

@@ -4,9 +4,10 @@ import dev.multipaxos.wire.InstanceId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link InstanceId} of the cluster that a client has used. A cluster that is bootstrapped again with the same
- * configuration reuses the old cluster's session ids and slots, so the client must not continue with the new cluster.
- * This object is shared by all connections of the client, and is owned by the client's event loop.
+ * The {@link InstanceId} of the cluster that a client has used. This random id distinguishes clusters that have the
+ * same configuration. A cluster that is bootstrapped again with the same configuration reuses the old cluster's session
+ * ids and slots, so the client must not continue with the new cluster. This object is shared by all connections of the
+ * client, and is owned by the client's event loop.
  */
 final class KnownInstance {
 

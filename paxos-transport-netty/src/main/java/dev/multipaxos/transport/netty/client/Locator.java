@@ -15,7 +15,9 @@ public interface Locator {
     /** Returns whether calls can be sent to the {@link #leader} now. If not, the locator continues its search. */
     boolean findLeader(long now);
 
-    /** Returns whether reads can be sent to the {@link #nearest} replica now. If not, it continues its search. */
+    /**
+     * Returns whether reads can be sent to the {@link #nearest} replica now. If not, the locator continues its search.
+     */
     boolean findNearest(long now);
 
     /** {@return whether a request for the leader's location is waiting for its response} */

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueryCalls {
 
-    /** The extra time allowed for the response to a watch query. A member may delay that response for up to 5 s. */
+    /**
+     * The extra time allowed for the response to a watch's query. A member holds such a query for up to 5 s while it
+     * waits for the result to change.
+     */
     private static final long WATCH_NANOS = 6_000_000_000L;
 
     private static final int RETRY_FACTOR_MAX = 256;
@@ -62,7 +65,7 @@ public final class QueryCalls {
         return waiting.isEmpty() && !hasPlainReads();
     }
 
-    /** {@return whether the queries wait for flow control, and not for a member} */
+    /** {@return whether the client's flow control holds back the queries, and none is waiting for a member} */
     public boolean isHeldBack() {
         return window.isHeldBack();
     }
@@ -106,8 +109,8 @@ public final class QueryCalls {
     }
 
     /**
-     * {@return whether any query has timed out} A query's timeout doubles with each attempt, so that a query that no
-     * member can serve disrupts the other queries less and less often.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt. If no member can serve a
+     * query, its timeouts thus disrupt the other queries less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<?> query : inFlight.values()) {

@@ -16,7 +16,10 @@ final class ResponseBudget {
 
     private static final long LIMIT_MIN = 256 << 10;
 
-    /** A lost connection may lower the limit. The limit then grows again by one byte for this many bytes received. */
+    /**
+     * After a lost connection has lowered the limit, the limit grows by one byte for every n bytes received, where n is
+     * this constant.
+     */
     private static final int RECOVERY_DIVISOR = 64;
 
     private final Set<ResponseWindow> waiting = new LinkedHashSet<>();

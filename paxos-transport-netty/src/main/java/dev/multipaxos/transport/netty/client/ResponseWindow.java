@@ -3,9 +3,10 @@ package dev.multipaxos.transport.netty.client;
 import java.util.function.LongConsumer;
 
 /**
- * Limits how many commands or queries of one group are in flight, so that their responses fit into the {@link
- * ResponseBudget}. The size of a response is predicted from the previous responses. Like TCP's congestion window, the
- * limit shrinks by halves, and grows by one call per response. Guarded by the lock on the client's calls.
+ * Limits how many commands or queries of one group are in flight, so that their responses fit into the
+ * {@link ResponseBudget}, the byte limit that all of a client's groups share. The size of a response is predicted from
+ * the previous responses. Like TCP's congestion window, the limit shrinks by halves, and grows by one call per
+ * response. Guarded by the lock on the client's calls.
  */
 final class ResponseWindow {
     /**
@@ -15,9 +16,9 @@ final class ResponseWindow {
     private static final int LARGE_BYTES = 1_024;
 
     /**
-     * The initial limit for commands. Queries need none, because a query can be repeated if its response was far larger
-     * than predicted. A command cannot: if a session's unacknowledged results are too large, the cluster evicts the
-     * session and the results are lost.
+     * The initial limit for commands. It protects against results that are far larger than predicted: if a session's
+     * unacknowledged results are too large, the cluster evicts the session and the results are lost. Queries need no
+     * initial limit, because they can simply be repeated.
      */
     private static final int INITIAL_COMMANDS = 100;
 
@@ -34,8 +35,8 @@ final class ResponseWindow {
     private static final long STALL_NANOS = 250_000_000;
 
     /**
-     * The longer time that applies instead while other large responses arrive, because the missing responses may be
-     * queued after them.
+     * Replaces {@link #STALL_NANOS} while the client receives other large responses. This time is longer, because the
+     * missing responses may be queued after the large ones.
      */
     private static final long STALL_NANOS_MAX = 2_000_000_000;
 
@@ -64,7 +65,10 @@ final class ResponseWindow {
         this.limit = limit;
     }
 
-    /** Creates a window. The sender receives the current time, and sends the calls that have waited for the budget. */
+    /**
+     * Creates a window. When the budget has space again, {@code sender} is called with the current time to send the
+     * waiting calls.
+     */
     static ResponseWindow forCommands(ResponseBudget budget, LongConsumer sender) {
         return new ResponseWindow(budget, sender, INITIAL_COMMANDS);
     }
@@ -96,7 +100,7 @@ final class ResponseWindow {
         sender.accept(now);
     }
 
-    /** {@return whether the window waits for the budget, and has no calls to which a server could respond} */
+    /** {@return whether the window waits for the budget, and none of its calls is waiting for a response} */
     boolean isHeldBack() {
         return !awaitsResponse() && budget.isWaiting(this);
     }

@@ -3,7 +3,8 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.wire.client.ClientMessage;
 
 /**
- * The interface through which a client's calls use the link to the member that serves them. Owned by one event loop.
+ * A client's path to the member that serves some of its calls. The calls use this interface to send messages and to
+ * report problems with that member. Owned by one event loop.
  */
 public interface Route {
     boolean isConnected();
@@ -13,7 +14,7 @@ public interface Route {
         return true;
     }
 
-    /** {@return the group's id in the catalog of its hosts; 0 for a standalone cluster} */
+    /** {@return the group's id if the group runs on hosts; 0 for a standalone cluster} */
     int hostedGroup();
 
     /** Queues a copy of a message for the member. Returns false if there is no room or no connection. */

@@ -25,7 +25,10 @@ public final class ServerConnection extends Connection {
         /** {@return the id of the client's cluster, or 0 if it is not known yet} */
         long cluster();
 
-        /** {@return why the client must not use a server with this instance id; null if it may} */
+        /**
+         * {@return why the client must not use a server with this instance id; null if it may} An instance id is a
+         * random number that distinguishes clusters with the same configuration.
+         */
         default @Nullable String instanceProblem(long instanceId) {
             return null;
         }

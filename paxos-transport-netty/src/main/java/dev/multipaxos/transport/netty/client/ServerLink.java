@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class ServerLink implements ServerConnection.Listener, Route {
 
-    /** Receives the link's events. The link then makes the {@link ClientRuntime} flush. */
+    /** Receives the link's events. After each event, the link makes the {@link ClientRuntime} send the queued calls. */
     public interface User {
         /** Called when a new connection is ready. Only a request for the membership has been queued on it. */
         void onConnected();

@@ -81,8 +81,8 @@ public final class Servers {
 
     /**
      * {@return the server to connect to now} A redirect is followed only once, because it may be wrong. Members may
-     * also redirect to each other in a cycle. Therefore, when the number of consecutive redirects exceeds the number of
-     * servers, the next server in the rotation is chosen instead.
+     * also redirect to each other in a cycle. To break such a cycle, the next server in round-robin order is chosen
+     * once there have been more consecutive redirects than there are servers.
      */
     public HostPort choose() {
         HostPort preferred = leader;

@@ -4,8 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns that watches get no responses, at most once a minute per client. A watch has no deadline, so a process that
- * only watches would not otherwise notice that the cluster rejects it. Owned by the client's event loop.
+ * Logs a warning when a client's watches (subscriptions to a query's result) get no responses, at most once a minute. A
+ * watch has no deadline. Without the warning, a process that only watches would not notice that the cluster rejects it.
+ * Owned by the client's event loop.
  */
 final class StaleWatchWarning {
     private static final Logger LOG = LoggerFactory.getLogger(StaleWatchWarning.class);

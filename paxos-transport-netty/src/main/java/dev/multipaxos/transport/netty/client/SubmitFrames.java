@@ -34,7 +34,7 @@ public final class SubmitFrames {
         return lastId + 1;
     }
 
-    /** {@return whether a command should go into the next frame} */
+    /** {@return whether the current frame is too full for a command of this size} */
     boolean isFullFor(int payloadBytes) {
         return bytes > 0 && bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax;
     }

@@ -164,15 +164,16 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         closing(context.channel());
         ChannelFuture written =
                 context.writeAndFlush(Frame.encode(context.alloc(), Frame.REFUSED, Bytes.utf8(clipped(reason))));
-        // Over TLS, the peer may still be in its handshake, and a close could then make it discard the refusal.
+        // Do not close an outbound TLS connection here. The peer may still be in its TLS handshake, and a close could
+        // then make it discard the refusal.
         if (!isOutboundTls) {
             written.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
     /**
-     * Refuses the connection, but first sends a hello that the peer can evaluate. Then closes the connection. Further
-     * inbound frames are ignored.
+     * Refuses the connection by sending a hello instead of a textual reason, so that the peer can evaluate the hello
+     * itself. Then closes the connection. Further inbound frames are ignored.
      */
     public final void refuse(ChannelHandlerContext context, Bytes answer) {
         closing(context.channel());

@@ -9,8 +9,8 @@ import java.util.zip.CRC32C;
 
 /**
  * Splits the byte stream into {@link Frame}s. Memory is never allocated on the basis of the length field alone: the
- * decoder first checks the length against the limit, and then buffers only bytes that have arrived. The layer above
- * retains the body, so the body is copied once, from Netty's buffer into a new array.
+ * decoder first checks the length against the limit, and then buffers only bytes that have arrived. The body is copied
+ * once, from Netty's buffer into a new array, because the receiver of a frame keeps the body.
  *
  * <p>Netty's {@code LengthFieldBasedFrameDecoder} is unsuitable for two reasons. First, the limit rises after the
  * handshake. Second, an oversized frame must not be skipped: it must be reported, and the connection must be closed.
@@ -97,8 +97,8 @@ public final class FrameDecoder extends ByteToMessageDecoder {
 
     /**
      * {@return whether the bytes start a TLS handshake} If these bytes were read as a frame's length field, they would
-     * announce about 350 MiB, which is far above the limit for a hello. A TLS handshake therefore cannot be confused
-     * with a valid frame.
+     * announce about 350 MiB, which is far above the limit for a connection's first frame. A TLS handshake therefore
+     * cannot be confused with a valid frame.
      *
      * @param in at least two bytes
      */

@@ -17,14 +17,14 @@ public final class FrameException extends IOException {
      *
      * @param message describes the violation; it has no subject, because the name of the remote side is put in front of
      *     it
-     * @param sendToPeer whether to send the message to the remote side even if it was not admitted
+     * @param sendToPeer whether to send the message to the remote side even if that side has not passed the handshake
      */
     FrameException(String message, boolean sendToPeer) {
         super(message);
         this.sendToPeer = sendToPeer;
     }
 
-    /** {@return whether to send the message to the remote side even if it was not admitted} */
+    /** {@return whether to send the message to the remote side even if that side has not passed the handshake} */
     public boolean isSentToPeer() {
         return sendToPeer;
     }

@@ -6,8 +6,8 @@ import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 
 /**
- * Reads the identity that a hello claims. The sender's certificate must prove this identity. The layer above handles
- * the other fields.
+ * Reads the identity that the sender claims in its hello (the handshake frame). The sender's certificate must prove
+ * this identity. The layer above the transport handles the hello's other fields.
  */
 public final class HandshakeIdentity {
 

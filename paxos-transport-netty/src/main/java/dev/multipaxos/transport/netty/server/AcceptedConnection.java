@@ -55,8 +55,8 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException {
-        // Authenticate first, because the node records the contents of every hello (handshake frame) that it checks,
-        // and must not record an impostor's.
+        // Authenticate first. The node records the contents of every hello (handshake frame) that it checks, and must
+        // not record the hello of an impostor.
         String authenticationError = authenticationError(HandshakeIdentity.node(hello));
         if (authenticationError != null) {
             reject(context, authenticationError, Bytes.EMPTY);
@@ -152,8 +152,8 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onOutOfMemory(OutOfMemoryError error) {
-        // Reporting the error stops the member, so it is reported only for a peer. For a client, closing the connection
-        // frees its buffers.
+        // Reporting the error stops the member, so it is reported only for a peer's connection. For a client, it is
+        // enough to close the connection, which frees its buffers.
         if (sender != null) {
             receiver.onOutOfMemory(error);
         }

@@ -11,8 +11,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An additional connection to a node, for long frames or for bulk data. Frames on this connection do not delay frames
- * on the ordinary connection. The additional connection is opened on demand and closed after an idle period.
+ * An additional connection to a node, for long frames (over 16 KiB) or for bulk data, such as snapshots. Frames on this
+ * connection do not delay frames on the ordinary connection. The additional connection is opened on demand and closed
+ * after an idle period.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class AuxiliaryConnection implements PeerLink.Use {
@@ -32,7 +33,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
      * @param shared the resources shared with the other links
      * @param node the node's id
      * @param address the node's address
-     * @param hello the frame kind of the link's hello
+     * @param hello the frame kind of the link's hello (handshake frame), which tells the node the link's purpose
      * @param queuedBytesMax the maximum number of bytes queued for sending
      * @param nodeIsWanted returns whether the node should be connected at all
      */

@@ -57,7 +57,7 @@ public final class PeerLink {
 
     /** The owner of a link. The owner defines the link's purpose. These methods are called on the link's event loop. */
     interface Use {
-        /** {@return the frame kind of the link's hello} */
+        /** {@return the frame kind of the link's hello (handshake frame)} */
         byte hello();
 
         /** {@return whether the link should reconnect} */
@@ -229,8 +229,9 @@ public final class PeerLink {
     }
 
     /**
-     * Reports that the node has exited if it rejects the first attempt after a lost connection. The loss alone is too
-     * little evidence, because firewalls and proxies also close connections.
+     * Handles a failed attempt to connect. If this was the first attempt after a lost connection and it was rejected,
+     * reports that the remote node has exited. The loss alone is too little evidence, because firewalls and proxies
+     * also close connections.
      */
     private void attemptFailed(boolean wasRejected) {
         if (wasJustLost && wasRejected && !closed && use.isWanted()) {

@@ -59,7 +59,8 @@ public final class RequestLink implements Link {
      * @param hello the handshake message
      * @param request the only request, whose response closes the link; null for a link that stays open
      * @param frameBytesMax the maximum size of a response
-     * @param listener is called on the event loop. It is not notified of the close that follows the only response
+     * @param listener is called on the event loop. If there is only one request, the listener is not notified when the
+     *     link closes after the response
      * @param onEnd is called just before the last call of the listener
      */
     public RequestLink(
@@ -84,8 +85,8 @@ public final class RequestLink implements Link {
     }
 
     /**
-     * Connects within the connect timeout plus the handshake timeout. If there is only one request, this limit includes
-     * its response. May be called from any thread.
+     * Starts connecting. The time limit is the connect timeout plus the handshake timeout. If there is only one
+     * request, its response must also arrive within this limit. May be called from any thread.
      */
     public void open() {
         long millis = 2 * shared.options().handshakeDeadline().toMillis();

@@ -87,8 +87,8 @@ public final class Certificates implements AutoCloseable {
     }
 
     /**
-     * Updates the status. Expiry is not reported as a problem of the files, because the node detects expiry from the
-     * validity dates in the status.
+     * Updates the status. An expired certificate is not listed as a problem here, because the node itself detects
+     * expiry from the validity dates in the status.
      */
     private void publishStatus() {
         List<CertificateStatus.Certificate> certificates = validity(loadedTlsContext, settings.files());

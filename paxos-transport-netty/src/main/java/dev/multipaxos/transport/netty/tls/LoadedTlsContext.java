@@ -32,8 +32,8 @@ public record LoadedTlsContext(
 
     /**
      * Netty would choose BoringSSL if netty-tcnative is on the class path. That provider fails with Ed25519 and P-521
-     * keys, even if only the peer has such a key. The local key therefore does not show whether BoringSSL would work,
-     * and the JDK's provider is always used.
+     * keys, even if only the peer has such a key. Checking the local key therefore cannot show whether BoringSSL would
+     * work, so the JDK's provider is always used.
      */
     private static final SslProvider PROVIDER = SslProvider.JDK;
 

@@ -50,7 +50,7 @@ final class PemFile {
         }
     }
 
-    /** Windows PowerShell writes redirected output as UTF-16 with a byte-order mark. */
+    /** Detects the encoding, because Windows PowerShell writes redirected output as UTF-16 with a byte-order mark. */
     private static Charset charset(byte[] content) {
         int mark = content.length < 2 ? 0 : ((content[0] & 0xff) << 8) | (content[1] & 0xff);
         return mark == 0xfffe || mark == 0xfeff ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;

@@ -23,9 +23,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests a remote client whose session ends while commands are in flight. No command may be executed twice. If a call
- * fails as "not executed", the command must remain unexecuted, even after every copy that the client sent has been
- * chosen.
+ * Tests a remote client whose session ends while commands are in flight. Each retry sends another copy of a command,
+ * but no command may be executed twice. If a call fails as "not executed", the command must remain unexecuted, even
+ * after every copy that the client sent has been chosen.
  */
 class ClientSessionEndTest {
 
@@ -201,8 +201,8 @@ class ClientSessionEndTest {
     }
 
     /**
-     * Here the client learns of the expiry from one command, and must decide by itself how to end the other pending
-     * commands.
+     * The client learns of the session's expiry from the response to one command, and must decide by itself how to end
+     * the other pending commands.
      */
     @ParameterizedTest
     @EnumSource

@@ -83,7 +83,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void an_http_request_is_refused_as_a_possible_other_protocol() throws IOException {
+    void an_http_request_is_refused_with_a_hint_that_it_may_be_another_protocol() throws IOException {
         closesOn(
                 "GET / HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
                 "announced a frame of 1195725851 bytes, but the limit is 65536: the limits of the two sides"

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests one-shot requests to servers that fail or misbehave. */
+/** Tests one-shot requests (a single request on a connection of its own) to servers that fail or misbehave. */
 @Timeout(60)
 @Tag("long")
 class OneShotRequestTest extends LeakChecked {

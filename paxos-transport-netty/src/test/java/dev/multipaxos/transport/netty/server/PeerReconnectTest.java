@@ -86,8 +86,9 @@ class PeerReconnectTest implements Transport.Receiver {
         loop.runUntil(() -> network.attempts.size() >= count, limit);
     }
 
+    /** Also checks that a stable connection resets the delay. */
     @Test
-    void an_unreachable_peer_is_retried_at_the_longest_delay_and_quickly_after_a_good_connection() {
+    void an_unreachable_peer_is_retried_at_the_longest_delay() {
         start(OPTIONS);
 
         runUntilAttempts(RECONNECTS, ofMinutes(15));
@@ -184,8 +185,9 @@ class PeerReconnectTest implements Transport.Receiver {
         assertIntervals(network.attempts, 0, ofSeconds(1), ofMillis(2_001));
     }
 
+    /** The link is repeatedly told to skip its backoff, and is repeatedly stopped and started. */
     @Test
-    void hundreds_of_early_reconnect_requests_and_restarts_leave_one_retry_timer() {
+    void only_one_retry_timer_remains_after_hundreds_of_interruptions() {
         Peer peer = start(OPTIONS);
         for (int i = 0; i < RECONNECTS; i++) {
             peer.nudge();

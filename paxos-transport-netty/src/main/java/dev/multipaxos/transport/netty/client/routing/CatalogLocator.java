@@ -56,13 +56,13 @@ final class CatalogLocator implements Locator, Route {
     private int tried;
 
     /**
-     * Marks the calls that were queued before the locate request was sent. The response may be outdated for later
-     * calls.
+     * Identifies the calls that were queued before the locate request was sent. For calls that were queued later, the
+     * locate response may already be outdated.
      */
     private long locateMark;
 
-    // Counted since the last successful response: the backoff pauses, and the hosts that were abandoned after a
-    // timeout.
+    // The number of backoff pauses, and the number of hosts that were abandoned after a timeout. Both count from the
+    // last successful response.
     private int failures;
     private int timeouts;
 

@@ -47,7 +47,7 @@ public final class HostCluster implements ClientRuntime.Cluster {
      */
     private @Nullable ServerLink first;
 
-    /** The highest membership version that any host has reported. */
+    /** The highest membership version (slot of the last membership change) that any host has reported. */
     private long version;
 
     private boolean closed;
@@ -73,7 +73,7 @@ public final class HostCluster implements ClientRuntime.Cluster {
         byName.values().removeIf(group -> group.endIfIdle(now));
     }
 
-    /** Routes the responses for another group id to a locator. The id 0 stands for no group. */
+    /** Changes the id of the group whose responses are passed to a locator. The id 0 stands for no group. */
     void changeId(CatalogLocator group, int from, int to) {
         byId.remove(from);
         if (to != 0) {
@@ -212,7 +212,9 @@ public final class HostCluster implements ClientRuntime.Cluster {
             endSearch();
         }
 
-        /** Other messages, such as a notice that the catalog group has a new leader, affect no call. */
+        /**
+         * Ignores the messages that affect no call, such as a notice that the hosts' metadata group has a new leader.
+         */
         @Override
         public void onMessage(ClientMessage message) {
             if (message instanceof ClientMessage.Routed routed) {

@@ -29,9 +29,9 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLocator.class);
 
     /**
-     * The client leaves a member after this many refusals if the member cannot redirect it to a leader. Including the
-     * backoff after each one, these refusals take about one second. Leaving sooner would not help, because the
-     * connected member announces the leader as soon as it knows the leader.
+     * If a member refuses calls and cannot name a leader, the client switches to another member after this many
+     * refusals. With the backoff after each refusal, that takes about one second. Leaving sooner would not help,
+     * because the connected member announces the leader as soon as it knows the leader.
      */
     private static final int REFUSALS_IN_PLACE_MAX = 6;
 

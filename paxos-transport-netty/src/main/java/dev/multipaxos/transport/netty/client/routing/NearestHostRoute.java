@@ -33,7 +33,9 @@ final class NearestHostRoute implements Route {
     private final HostCluster cluster;
     private final Connector connector;
 
-    /** The hosts that may still win the race. The set is non-empty exactly while {@link #raceNumber} is not 0. */
+    /**
+     * The hosts that may still win the race. The set is empty if no race is running, and {@link #raceNumber} is then 0.
+     */
     private final Set<Integer> runners = new TreeSet<>();
 
     private final Set<Integer> leftOut = new TreeSet<>();
@@ -180,8 +182,8 @@ final class NearestHostRoute implements Route {
         }
         reads().onResult(result);
         long now = connector.nanoTime();
-        // Repeat the race periodically, but not for a watch. Its current host works, whereas a new winner may be cut
-        // off from the other replicas.
+        // Repeat the race periodically, but not for a watch. The watch's current host is known to work, whereas a new
+        // winner may be cut off from the other replicas.
         if (isServed && !read.isWatch() && now - racedNanos > RACE_EVERY_NANOS) {
             endRace();
             race(now);

@@ -41,8 +41,8 @@ final class NearestMemberSelector implements ServerLink.Choice {
     }
 
     /**
-     * One selection. If no member admits the client, the next server in the rotation is selected, and the regular
-     * connection to that server then reports the error.
+     * One race between the connections. If no member admits the client, the next server in round-robin order is
+     * selected. The client then connects to that server in the usual way, and that attempt reports the error.
      */
     private final class Race {
         private final Servers servers;
