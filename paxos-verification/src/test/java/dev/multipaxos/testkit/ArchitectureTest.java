@@ -30,9 +30,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Enforces the structure that {@code docs/architecture.md} describes: dependencies point inward, the protocol is pure,
- * and every published artifact is a Java module. For modules that are built before this module, the test reads the
- * compiled classes. For the other modules, it reads the sources.
+ * Enforces the structure that {@code docs/architecture.md} describes: dependencies point toward the protocol, the
+ * protocol is a pure function, and every published artifact is a Java module. For modules that are built before this
+ * module, the test reads the compiled classes. For the other modules, it reads the sources.
  */
 class ArchitectureTest {
 

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes and hosts that are started with {@code cluster(…)}. Machine N has the address {@code local:N}. */
+/**
+ * Tests nodes and hosts that are started with {@code cluster(…)}, and that form a cluster from a list of addresses.
+ * Machine N has the address {@code local:N}.
+ */
 class AutomaticBootstrapTest {
     private static final Timing TIMING = Timing.defaults().withCallDeadline(Duration.ofMinutes(1));
     private static final GroupType<Counter, Long, Long> COUNTERS =
@@ -135,8 +138,9 @@ class AutomaticBootstrapTest {
                 .hasMessageContaining("belongs to cluster \"meta\"");
     }
 
+    /** New nodes wait if a majority of the directories are empty, or if a running member has the same address. */
     @Test
-    void a_lost_minority_is_replaced_but_a_lost_majority_and_a_duplicate_wait() {
+    void only_a_minority_of_wiped_members_is_replaced_automatically() {
         bootstrap(3);
         awaitReason(start(9, "meta", addresses(3), "local:2"), "member 2 has this node's address");
         stop(9);
@@ -167,8 +171,9 @@ class AutomaticBootstrapTest {
         awaitWhole();
     }
 
+    /** The cluster grows from one member to three. The first member is then wiped and started with its old list. */
     @Test
-    void one_member_grows_to_three_and_does_not_bootstrap_again_with_its_old_list() {
+    void a_wiped_first_member_rejoins_instead_of_bootstrapping_again() {
         bootstrap(1);
         start(2, 3);
         start(3, 1);

@@ -351,10 +351,10 @@ class BackupTest {
 
     /**
      * Models a lagging member that has received a snapshot. All other members are lost before this member restores the
-     * snapshot.
+     * snapshot, so the snapshot is still <i>unverified</i>. The member's journal holds older votes for the same slots.
      */
     @Test
-    void an_unverified_snapshot_of_a_survivor_takes_precedence_over_the_votes_of_that_survivor() throws Exception {
+    void a_recovery_prefers_the_unverified_snapshot_of_a_survivor_to_its_votes() throws Exception {
         Membership alone = members(1);
         MemoryStorage others = new MemoryStorage();
         try (PaxosNode<Long, Long> node = start(new Counter(), alone, others)) {
@@ -416,7 +416,7 @@ class BackupTest {
     }
 
     @Test
-    void a_survivor_that_has_lost_chosen_slots_is_restored_only_with_allow_incomplete() throws Exception {
+    void restoring_a_survivor_that_has_lost_chosen_slots_requires_the_allow_incomplete_option() throws Exception {
         Membership alone = members(1);
         MemoryStorage survivor = new MemoryStorage();
         survivor.open(1, BootstrapConfigCodec.encode(BootstrapCheck.record(1, alone, Limits.defaults())));

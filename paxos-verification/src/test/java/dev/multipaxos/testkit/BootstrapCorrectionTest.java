@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the bootstrap configuration can be corrected until the node has voted with its data directory, and never
- * afterwards ({@code docs/decisions/0032}).
+ * Checks that a node's bootstrap configuration (initial members, quorums and limits) can be corrected until the node
+ * has voted for the first time, and never afterwards ({@code docs/decisions/0032}).
  */
 @Timeout(120)
 class BootstrapCorrectionTest {
@@ -144,10 +144,13 @@ class BootstrapCorrectionTest {
         assertServes(start(1, members(1, 7_000), storage), 2);
     }
 
-    /** Nodes 1 and 2 are serving. Node 3 has connected to both, but stopped before it was allowed to vote. */
+    /**
+     * The stored configuration has host names in mixed case, as an earlier library version wrote them. Nodes 1 and 2
+     * are serving. Node 3 has connected to both, but stopped before it was allowed to vote. It is then started with
+     * another configuration, and finally with the original one.
+     */
     @Test
-    void a_member_can_revert_to_a_bootstrap_configuration_with_addresses_spelled_by_an_earlier_version()
-            throws Exception {
+    void a_member_can_revert_to_a_configuration_that_an_earlier_version_stored() throws Exception {
         Membership originalSpelling = Membership.of("1=Db1:7001", "2=Db2:7002", "3=Db3:7003");
         List<Founder> founders = originalSpelling.members().stream()
                 .map(member -> new Founder(member.id(), member.address()))
@@ -184,9 +187,9 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * Node 1 is allowed to vote, because a majority of the others have pinned (durably recorded) its storage id. The
-     * others then switch to another member list and back. If they forgot the pinned id, a second node 1 with a
-     * different disk could vote too.
+     * Node 1 is allowed to vote, because a majority of the others have pinned (durably recorded) its storage id, which
+     * identifies its disk. The others then switch to another member list and back. If they forgot the pinned id, a
+     * second node 1 with a different disk could vote too.
      */
     @Test
     void a_member_that_reverts_to_a_member_list_remembers_the_storage_ids_recorded_under_that_list() {
@@ -250,8 +253,8 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * The data directory was written by the library at commit a9db4e1. The directory holds 120 commands, a snapshot
-     * that covers some of them, and the pinned storage ids of two peers.
+     * The data directory was written by an earlier version of the library (commit a9db4e1). The directory holds 120
+     * commands, a snapshot that covers some of them, and the pinned storage ids of two peers.
      */
     @Test
     void a_directory_of_an_earlier_version_opens_with_its_snapshot_and_the_storage_ids_of_its_peers(@TempDir Path place)

@@ -133,7 +133,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_callback_that_blocks_indirectly_on_a_request_is_released_when_the_request_times_out() {
+    void a_callback_that_waits_indirectly_for_a_request_is_unblocked_when_the_request_times_out() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             node.propose(1L).join(); // Opens the session, so later commands are sent immediately.

@@ -172,7 +172,10 @@ class ChangeFeedTest {
         }
     }
 
-    /** Checks that a failed page is repeated, and that a second subscription resumes after the first. */
+    /**
+     * Checks that changes are delivered again if the subscriber throws, and that a second subscription resumes where
+     * the first one stopped.
+     */
     private static void checkSubscriptions(
             GroupHandle<Long, Long> writer, GroupHandle<Long, Long> reader, Runnable fault) {
         reader.changeFeed().openCursor("index").join();
@@ -191,7 +194,8 @@ class ChangeFeedTest {
             writer.propose(last).join();
             await(() -> seen.contains(last));
             subscription.close();
-            // The closed subscription is still waiting for a new slot. This command provides one, so that it ends.
+            // The closed subscription is still waiting for a new slot. This command fills a slot, which lets the
+            // subscription end.
             writer.changeFeed().openCursor("index").join();
             subscription.ended().join();
         }

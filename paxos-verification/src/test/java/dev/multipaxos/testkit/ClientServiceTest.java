@@ -144,6 +144,7 @@ class ClientServiceTest {
         }
     }
 
+    /** A nonce identifies a request to open a session. The node also has a session, for its own commands. */
     @Test
     void a_client_session_opened_with_nonce_zero_is_separate_from_the_session_of_the_node() throws Exception {
         try (Cluster cluster = new Cluster(1).startAll()) {

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests complete nodes whose disks develop corruption while they run. */
+/**
+ * Tests complete nodes whose disks develop corruption while the nodes run. Scrubbing is the background check of a disk.
+ */
 @Timeout(120)
 class DiskCorruptionTest {
 

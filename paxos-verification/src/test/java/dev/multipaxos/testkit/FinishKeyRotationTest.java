@@ -179,8 +179,9 @@ class FinishKeyRotationTest {
         assertThat(alone(encrypted(1)).propose("first", LONG).join()).isEmpty();
     }
 
+    /** The idle node first reports that the key is missing. */
     @Test
-    void an_idle_node_reports_a_lost_key_and_a_rotation_rescues_the_encrypted_data() throws Exception {
+    void a_rotation_rescues_the_data_of_a_running_node_whose_key_was_lost() throws Exception {
         supply(1);
         PaxosNode<String, String> node = alone(encrypted(1));
         node.propose(SECRET, LONG).join();
@@ -204,6 +205,10 @@ class FinishKeyRotationTest {
                 .hasMessageContaining(root.resolve("keys").toString());
     }
 
+    /**
+     * Here no rotation is requested. The node keeps its unencrypted journal until a restart has shown that its
+     * snapshots can be restored.
+     */
     @Test
     void an_ordinary_snapshot_deletes_the_old_journal_only_after_the_node_has_restored_a_snapshot() throws Exception {
         alone(plain(1)).propose(SECRET, LONG).join();

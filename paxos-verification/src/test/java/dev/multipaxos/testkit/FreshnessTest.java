@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** Checks that a read on any member meets its freshness requirement or fails with the reason. */
+/**
+ * Checks that a read on any member meets its freshness requirement or fails with the reason. A bookmark records the
+ * last slot that a caller has seen, and a read with a bookmark waits for that slot.
+ */
 class FreshnessTest {
 
     private static final Duration SHORT = Duration.ofMillis(300);
@@ -41,6 +44,7 @@ class FreshnessTest {
         }
     }
 
+    /** The bookmark requires a slot that the member has not executed yet. */
     @Test
     void a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot() {
         try (Cluster cluster = new Cluster(1).startAll()) {
@@ -57,6 +61,7 @@ class FreshnessTest {
         }
     }
 
+    /** The slot {@code Long.MAX_VALUE} means that the bookmark's slot is unknown. */
     @Test
     void a_bookmark_without_a_known_slot_makes_a_read_linearizable() {
         try (Cluster cluster = new Cluster(3).startAll()) {

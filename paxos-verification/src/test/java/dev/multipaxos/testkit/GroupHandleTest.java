@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs the same tests against all four ways to call a group: {@code PaxosNode}, {@code PaxosGroup}, {@code PaxosClient}
- * and {@code HostClient}. The group counts its commands. The tests of one way share that group, so no test can assume
- * that the count starts at 0.
+ * and {@code HostClient}. The group counts its commands. All tests for one of these ways share one group, so no test
+ * can assume that the count starts at 0.
  */
 @ParameterizedClass
 @EnumSource(Way.class)
@@ -132,6 +132,7 @@ class GroupHandleTest {
         await(() -> caller.count(Freshness.of(Consistency.LOCAL)) == written);
     }
 
+    /** A bookmark records the last slot that a caller has seen. A read with a bookmark waits for that slot. */
     @Test
     void a_bookmark_provides_read_your_writes_in_other_processes() {
         Caller other = caller(follower % 3 + 1);
@@ -193,8 +194,9 @@ class GroupHandleTest {
         assertThat(group.propose("x".repeat(CalledGroup.VALUE_BYTES)).join()).isEqualTo(start + 1);
     }
 
+    /** Commands that are still pending complete when the majority returns. */
     @Test
-    void without_a_majority_calls_time_out_or_are_rejected_and_accepted_commands_complete_later() {
+    void calls_time_out_or_are_rejected_without_a_majority() {
         Bookmark seen = new Bookmark();
         group.propose("add", seen).join();
         members.member(follower)

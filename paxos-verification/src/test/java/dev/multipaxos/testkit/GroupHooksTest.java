@@ -91,7 +91,8 @@ class GroupHooksTest {
         Map.of("forbidden", "over quota", "bug", "a bug in admit", "grow", "valueBytes", "garble", "cannot be decoded")
                 .forEach((command, reason) ->
                         assertThatThrownBy(group.propose(command)::join).hasMessageContaining(reason));
-        // A refusal is definite only if the command was sent once, which a slow machine can prevent.
+        // A refused command fails with NotExecuted only if it was sent just once. On a slow machine it may be sent
+        // again, so retry.
         await(() -> group.propose("forbidden")
                 .handle((count, failure) -> failure instanceof PaxosException.NotExecuted)
                 .join());

@@ -101,8 +101,9 @@ class HostAuthorizerTest {
         return ClientCodec.decode(response.join());
     }
 
+    /** Also checks that an authorizer written as a lambda gives the same answer for every group. */
     @Test
-    void the_documented_authorizer_separates_tenants_and_a_lambda_ignores_the_group() {
+    void the_documented_authorizer_separates_tenants() {
         Authorizer tenants = new Authorizer() {
             @Override
             public boolean permits(String client, Action action) {
@@ -148,6 +149,7 @@ class HostAuthorizerTest {
         }
     }
 
+    /** A client that is denied access must not be able to tell whether a group of that name exists. */
     @Test
     void a_forbidden_group_looks_like_a_forbidden_name_without_a_group() throws IOException {
         assertThat(ask(new ClientMessage.Locate(7, "secret")))

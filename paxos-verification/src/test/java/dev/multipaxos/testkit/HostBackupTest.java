@@ -94,8 +94,9 @@ class HostBackupTest {
         }
     }
 
+    /** The backup is encrypted, and is taken while one host is down. */
     @Test
-    void an_encrypted_backup_with_a_host_down_restores_every_kind_of_group_on_other_hosts() throws IOException {
+    void every_kind_of_group_is_restored_on_other_hosts() throws IOException {
         create(COUNTER, "plain", 1);
         create(STORED, "stored", 2);
         create(LARGE, "large", 3);
@@ -156,7 +157,7 @@ class HostBackupTest {
     }
 
     @Test
-    void a_group_without_a_running_replica_fails_the_backup_by_name() throws IOException {
+    void a_backup_fails_and_names_the_group_that_has_no_running_replica() throws IOException {
         create(COUNTER, "healthy", 1);
         createOnlyOn(3, "lonely");
         old.stop(3);

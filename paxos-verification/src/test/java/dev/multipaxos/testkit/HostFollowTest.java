@@ -75,8 +75,8 @@ class HostFollowTest {
 
         @Override
         public void status(FollowStatus status) {
-            // The status was computed slightly earlier, so this time may be too late. catchUp therefore also checks the
-            // files.
+            // The lag was measured slightly before now, so the time computed here may be too late. catchUp therefore
+            // also checks the files.
             complete = Instant.now().minus(status.lag());
         }
 
@@ -184,6 +184,10 @@ class HostFollowTest {
         assertThat(isComplete(all, Instant.now().plusSeconds(60))).isFalse();
     }
 
+    /**
+     * While the backup is stopped, the hosts delete log entries that it has not copied. This leaves a gap in the
+     * backup, and a time within that gap cannot be restored.
+     */
     @Test
     void a_backup_that_resumes_after_a_compaction_continues_from_a_snapshot_and_refuses_times_in_the_gap()
             throws Exception {

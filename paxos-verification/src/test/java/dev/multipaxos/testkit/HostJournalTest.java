@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that a host compacts the journal that its groups share, and loses no data, regardless of the state of those
- * groups.
+ * Checks that a host compacts the journal that its groups share, and loses no data. This must hold even for groups that
+ * are stopped or quiescent (idle and silent).
  */
 class HostJournalTest {
 

@@ -108,9 +108,9 @@ class HostMonitoringTest {
         }
     }
 
+    /** The listener is still notified of each stopped group. */
     @Test
-    void a_bug_that_stops_all_groups_is_logged_in_two_lines_and_reported_to_the_listener_for_each(
-            @TempDir Path directory) {
+    void a_bug_that_stops_all_groups_is_logged_in_only_two_lines(@TempDir Path directory) {
         AtomicInteger stopped = new AtomicInteger();
         try (Hosts hosts = new Hosts(directory)) {
             hosts.settings = builder -> builder.listener(new HostListener() {

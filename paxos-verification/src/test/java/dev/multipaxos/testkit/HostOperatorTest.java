@@ -137,6 +137,7 @@ class HostOperatorTest {
         }
     }
 
+    /** A link is a connection that stays open for several requests. Without links, each request connects anew. */
     @Test
     void requests_work_after_a_restart_and_with_a_transport_that_has_no_links() throws IOException {
         Transport netty = NettyTransport.tcp();

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /**
- * Tests the safety rules of a restore of hosts. The source is a continuous backup that the first version with this
- * format wrote, so these tests also check that the format stays readable.
+ * Tests the safety rules of a restore of hosts. The source is a stored continuous backup. It was written by the first
+ * library version that used this backup format, so these tests also check that the format stays readable.
  */
 class HostRestoreTest {
     private static final Path GOLDEN =

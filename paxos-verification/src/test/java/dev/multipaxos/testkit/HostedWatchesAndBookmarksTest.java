@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests watches, bookmarks and bounded staleness while a host's group is quiescent (idle and silent), moves, restarts
- * or is removed.
+ * or is removed. A watch reports changes of a query's result. A bookmark records the last slot that a caller has seen.
  */
 @Timeout(120)
 class HostedWatchesAndBookmarksTest {
@@ -194,8 +194,9 @@ class HostedWatchesAndBookmarksTest {
             alice.propose(1L, old).join();
         }
         assertThat(hosts.sum(3, "alice")).isEqualTo(20);
-        // A journal marks a slot as chosen only with the next vote. This catalog command makes host 3 record the
-        // group's creation as chosen, so that it knows the group after its restart.
+        // The journal records that a slot is chosen only together with the next vote. This extra command in the catalog
+        // (the metadata group) makes host 3 record the group's creation as chosen, so that it knows the group after its
+        // restart.
         hosts.counter(3, "alice").prefer(0).join();
         hosts.counter(3, "alice").snapshot().join();
         hosts.stop(3);

@@ -80,8 +80,9 @@ class HungDisksTest {
         }
     }
 
+    /** The leader's requests must still time out while its disk hangs. */
     @Test
-    void a_leader_with_a_hung_disk_is_replaced_times_out_its_requests_and_recovers() {
+    void a_leader_with_a_hung_disk_is_replaced_and_later_recovers() {
         try (Cluster cluster = new Cluster(3)) {
             List<Hanging> disks = new ArrayList<>();
             for (int id = 1; id <= 3; id++) {

@@ -268,10 +268,11 @@ class IdentityTest {
     }
 
     /**
-     * An operator has copied the disks of members and started nodes on the copies. These nodes can reach a real member.
+     * An operator has copied the disks of members and started nodes on the copies. These nodes can reach a real member,
+     * and reject it because its data is older than that of its copy.
      */
     @Test
-    void a_member_rejected_by_a_copy_of_the_cluster_restarts_with_forget_refusal() {
+    void a_member_rejected_by_a_copy_of_the_cluster_can_restart_after_forgetting_the_refusal() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> one = cluster.start(1, directory("one"));
             PaxosNode<Long, Long> two = cluster.start(2);

@@ -98,8 +98,8 @@ class InterruptFlagTest {
     }
 
     /**
-     * Records a callback and sets the interrupt flag. Skips codecs and callbacks that run inline while the test submits
-     * a request.
+     * Records a callback and sets the interrupt flag. Does nothing for codecs and callbacks that run on the test's
+     * thread while it submits a request.
      */
     private void enter(String callback) {
         if (Thread.currentThread().equals(testThread) && submitting) {

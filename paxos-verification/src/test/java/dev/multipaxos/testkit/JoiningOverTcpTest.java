@@ -73,7 +73,10 @@ class JoiningOverTcpTest {
                 .allMatch(node -> node.status().peers().connected().size() == 2));
     }
 
-    /** Every member uses the original addresses as seeds, although in the end no member listens on them. */
+    /**
+     * Every member is configured with the original addresses as its seeds (first contacts), although in the end no
+     * member listens on those addresses.
+     */
     @Test
     void the_last_member_to_move_remembers_the_new_addresses_of_the_others() {
         startAll();

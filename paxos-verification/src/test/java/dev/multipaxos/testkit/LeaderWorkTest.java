@@ -37,8 +37,9 @@ class LeaderWorkTest {
         return started.stream().filter(condition).findFirst().orElseThrow();
     }
 
+    /** The command was proposed through a {@code LeaderTerm}, so it must not be forwarded to the next leader. */
     @Test
-    void a_command_of_an_isolated_leader_fails_with_its_term_and_is_not_forwarded() {
+    void a_command_of_an_isolated_leader_fails_when_its_term_ends() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             cluster.nodes.values().forEach(node -> node.propose(1L).join());
             cluster.nodes.keySet().forEach(id -> register(cluster, id));
@@ -96,6 +97,7 @@ class LeaderWorkTest {
                 == id;
     }
 
+    /** The work is the callback that the application has registered with {@code whileLeading}. */
     @Test
     void a_term_ends_when_its_work_throws_or_its_registration_or_node_is_closed() {
         try (Cluster cluster = new Cluster(1).startAll()) {

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Starts nodes over TCP on named data directories, so that a test can mix up directories, stores and clusters. */
+/**
+ * Starts nodes over TCP on named data directories, so that a test can deliberately give a node the wrong directory,
+ * store or cluster.
+ */
 final class NamedNodes implements AutoCloseable {
 
     /** The maximum number of slots that a node reads ahead of its state machine. */

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests reads from the nearest host, with real threads, files and sockets. A query returns the id of the host that runs
- * it.
+ * Tests reads from the nearest host, with real threads, files and sockets. The nearest host is the first one to respond
+ * when the client looks up the group. A query returns the id of the host that runs it.
  */
 class NearestHostTest {
 
@@ -203,8 +203,9 @@ class NearestHostTest {
         }
     }
 
+    /** The read's deadline is shorter than the client's retry interval. */
     @Test
-    void a_read_fails_over_from_an_unresponsive_host_within_a_deadline_below_the_retry_interval() {
+    void a_read_with_a_short_deadline_fails_over_from_an_unresponsive_host() {
         bootstrap();
         far = Set.of(1, 3);
         try (HostClient client = through(2).retryInterval(NEVER).start()) {

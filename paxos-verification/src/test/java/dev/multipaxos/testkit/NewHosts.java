@@ -28,16 +28,22 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A cluster of hosts with arbitrary ids that starts empty or is restored, with real files and local sockets. */
+/**
+ * A cluster of hosts with real files and local sockets. The hosts may have any ids, and either start empty or are
+ * restored from a backup.
+ */
 final class NewHosts implements AutoCloseable {
     static final GroupType<Counter, Long, Long> COUNTER = Hosts.COUNTER;
-    /** A counter whose type name marks it as a range. A backup must capture all such groups at the same moment. */
+    /**
+     * A counter whose type name marks it as a range, which is a group that stores a span of keys. A backup must capture
+     * all such groups at the same moment.
+     */
     static final GroupType<Counter, Long, Long> RANGE =
             GroupType.of("ranges/counter", name -> new Counter(), Codec.int64(), Codec.int64());
     /** A counter with its own store. The store is new after each start. */
     static final GroupType<StoredSum, Long, Long> STORED =
             GroupType.stored("stored", (name, store) -> new StoredSum(), Codec.int64(), Codec.int64());
-    /** A counter whose snapshot is so large that it needs its own file, and that copying it takes several requests. */
+    /** A counter with a large snapshot. The snapshot needs its own file, and copying it takes several requests. */
     static final GroupType<Counter, Long, Long> LARGE =
             GroupType.of("large", name -> new Large(), Codec.int64(), Codec.int64());
 

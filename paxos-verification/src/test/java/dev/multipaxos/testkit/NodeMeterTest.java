@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that a meter receives a node's events and cannot harm the node. */
+/** Checks that a meter (the hook that collects metrics) receives a node's events and cannot harm the node. */
 @Timeout(120)
 class NodeMeterTest {
 
@@ -80,8 +80,9 @@ class NodeMeterTest {
         }
     }
 
+    /** The meter does see all executed commands and all fsyncs, whichever node the commands came from. */
     @Test
-    void a_meter_sees_only_local_requests_but_sees_executed_commands_and_fsyncs_of_any_origin() {
+    void a_meter_sees_only_the_requests_made_on_its_own_node() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(cluster.awaitLeader());
             PaxosNode<Long, Long> other =

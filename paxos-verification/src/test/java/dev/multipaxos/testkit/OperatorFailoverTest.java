@@ -212,8 +212,12 @@ class OperatorFailoverTest {
         }
     }
 
+    /**
+     * First one member is stuck, and then the member at the only configured address stops. The backup must also report
+     * when it stalls.
+     */
     @Test
-    void a_continuous_backup_fails_over_from_a_stuck_member_and_a_dead_seed_and_reports_a_stall() throws Exception {
+    void a_continuous_backup_fails_over_to_a_working_member() throws Exception {
         AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
         int follower = SteadyLeader.LEADER % 3 + 1;
         Set<String> events = ConcurrentHashMap.newKeySet();

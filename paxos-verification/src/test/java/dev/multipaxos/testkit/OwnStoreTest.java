@@ -181,6 +181,7 @@ class OwnStoreTest {
                 .hasMessageContaining("the state machine's own store");
     }
 
+    /** A snapshot is unverified until it has been restored successfully. */
     @Test
     void an_unverified_snapshot_is_not_installed_if_the_log_has_every_slot_after_the_durable_slot() {
         for (int life = 0; life < 2; life++) {
@@ -266,7 +267,10 @@ class OwnStoreTest {
         };
     }
 
-    /** If an operator requests a snapshot, the node can trim the log beyond the store's durable slot. */
+    /**
+     * If an operator requests a snapshot, the node can trim the log beyond the store's durable slot. If that snapshot
+     * is then corrupted, only the other members have the slots in between.
+     */
     @Test
     void a_store_that_lags_behind_a_corrupt_snapshot_catches_up_from_the_other_members() {
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};

@@ -239,12 +239,15 @@ class PaxosHostTest {
                 .hasMessageContaining("the factory must create a new one each time");
     }
 
+    /**
+     * A host's directory may contain a group of an unknown type. A host cannot use a node's directory, or vice versa.
+     */
     @Test
-    void a_start_fails_if_a_group_type_is_missing_or_node_and_host_directories_are_confused() {
+    void a_start_fails_on_an_unsuitable_data_directory() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        // A journal marks a slot as chosen only with the next vote. This command makes the host record the first
-        // group's creation as chosen.
+        // The journal records that a slot is chosen only together with the next vote. This command makes the host
+        // record the first group's creation as chosen.
         hosts.get(1).create(COUNTER, "later").join();
         await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);

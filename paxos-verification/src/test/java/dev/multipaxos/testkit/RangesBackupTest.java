@@ -24,7 +24,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backs up ranges while transactions across ranges run, with real threads, files and sockets. */
+/**
+ * Backs up ranges (groups that each store a span of keys) while transactions write to several of them. The test uses
+ * real threads, files and sockets.
+ */
 class RangesBackupTest {
     private static final int ACCOUNTS = 4;
 

@@ -52,7 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests a {@link RequestService} in whole clusters: client queries, calls to the leader, and the cluster's move to
- * feature level 8, which such a service needs.
+ * feature level 8. A feature level identifies the library features that all members support, and such a service needs
+ * level 8.
  */
 @Timeout(120)
 class RequestServiceTest {
@@ -305,7 +306,7 @@ class RequestServiceTest {
     }
 
     @Test
-    void a_client_query_is_served_later_or_falls_back_to_the_state_machine() {
+    void the_service_may_answer_a_client_query_later_or_leave_it_to_the_state_machine() {
         startAll(1);
         PaxosClient<String, String> client = client(1);
 

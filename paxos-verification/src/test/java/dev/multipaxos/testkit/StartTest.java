@@ -99,9 +99,9 @@ class StartTest {
 
     // ---- retries
 
+    /** The failed start has replayed the journal into the state machine, so that instance cannot be reused. */
     @Test
-    void an_occupied_port_fails_the_start_with_advice_and_the_replayed_state_machine_cannot_be_reused()
-            throws Exception {
+    void an_occupied_port_fails_the_start_with_advice() throws Exception {
         serve(3);
         Counter machine = new Counter();
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -129,11 +129,13 @@ class StoreBindingTest {
         growToThree(DurableStateMachine.EXISTING_DATA);
     }
 
+    /** The store holds data, but its {@code open} method returns 0 instead of {@code EXISTING_DATA}. */
     @Test
     void added_members_receive_existing_data_even_if_the_store_does_not_declare_it() {
         growToThree(0);
     }
 
+    /** The store holds data, and its {@code open} method returns slot 1 instead of {@code EXISTING_DATA}. */
     @Test
     void added_members_receive_existing_data_if_the_store_reports_a_slot_for_it() {
         growToThree(1);

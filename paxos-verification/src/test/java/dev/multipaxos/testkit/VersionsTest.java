@@ -38,7 +38,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests clusters whose members have different application versions or limits. */
+/**
+ * Tests clusters whose members have different application versions or limits. Once all members support a higher version
+ * or limit, the leader proposes a command that raises the cluster's <i>feature levels</i> to match.
+ */
 @Timeout(120)
 class VersionsTest {
 
@@ -186,6 +189,7 @@ class VersionsTest {
                 nodes.keySet().stream().allMatch(id -> Integer.valueOf(version).equals(reportedVersions.get(id))));
     }
 
+    /** Only the leader has voted for the command that raises the cluster's version, so that command is not chosen. */
     @Test
     void an_upgrade_that_only_the_leader_has_accepted_does_not_prevent_a_rollback_of_the_others() {
         bootstrap(0);

@@ -38,15 +38,16 @@ class WitnessHostTest {
         return hosts.builder(id).member(id, hosts.founders().withZones(zones));
     }
 
+    /** Also checks that the witness can become a full host. */
     @Test
-    void two_full_hosts_and_a_witness_survive_the_loss_of_a_full_host_and_the_witness_can_become_a_full_host() {
+    void two_full_hosts_and_a_witness_survive_the_loss_of_a_full_host() {
         hosts.settings = builder -> builder.version(2);
         hosts.start(1, 2);
         try (PaxosHost witness = hosts.builder(3).witness().start();
                 HostClient client =
                         HostClient.builder().servers(witness.address()).start()) {
             hosts.createCounters(4);
-            // Until the witness follows a leader, its bootstrap needs both other hosts.
+            // The witness needs both other hosts to finish its bootstrap. It has finished once it follows a leader.
             Cluster.await(() -> witness.status().catalogLeader() != 0
                     && hosts.get(2).status().catalogLeader() != 0);
             hosts.stop(1);

@@ -59,8 +59,9 @@ class WrongClusterTest {
         return Objects.requireNonNull(node.status().failure());
     }
 
+    /** Seeds are the addresses through which a node joins. The node must not serve the wrong cluster. */
     @Test
-    void a_node_that_joined_the_wrong_cluster_stops_without_serving_it_once_its_seeds_are_corrected() {
+    void a_node_that_joined_the_wrong_cluster_stops_once_its_seeds_are_corrected() {
         PaxosNode<Long, Long> staging = nodes.member("staging", 1, new Counter());
         nodes.member("production", 2, new Counter()).propose(1_000L).join();
         try (PaxosNode<Long, Long> mistaken = nodes.join("new", 3, new Counter(), 1)) {
@@ -206,8 +207,9 @@ class WrongClusterTest {
                                 assertThat(refused.reason()).isEqualTo(PaxosException.StorageRefused.Reason.OLD_COPY));
     }
 
+    /** The directory was copied while the node was the only member. The cluster has grown since then. */
     @Test
-    void a_directory_copied_before_the_cluster_grew_from_one_member_acknowledges_no_command() throws IOException {
+    void a_node_on_a_copy_of_its_single_member_directory_acknowledges_no_command() throws IOException {
         try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Counter())) {
             alone.propose(1L).join();
         }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests complete nodes in three zones. */
+/** Tests complete nodes in three zones (failure domains, such as sites). */
 @Timeout(120)
 class ZonesTest {
 
@@ -107,7 +107,8 @@ class ZonesTest {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "zone-" + id));
         }
-        // The leader knows a member's new zone once it has served a read for that member.
+        // Make sure that the leader knows the new zones. It knows a member's zone once it has served a read for that
+        // member.
         for (int id = 4; id <= 5; id++) {
             get(cluster.node(id).read(Consistency.LINEARIZABLE, () -> 0L));
         }

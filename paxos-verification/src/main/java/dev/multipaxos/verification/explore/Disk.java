@@ -64,10 +64,7 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
                 register.version() == 0 ? null : register);
     }
 
-    /**
-     * Takes a replica's own view of its disk, and returns the state that a restart would recover if the disk matched
-     * that view.
-     */
+    /** Returns the state that a restart would recover if the disk held exactly the given durable state. */
     static Durable restarted(Durable durable, List<Value> executed) {
         return fold(durable, executed, List.of()).durable();
     }

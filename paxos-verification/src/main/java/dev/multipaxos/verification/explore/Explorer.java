@@ -263,9 +263,9 @@ final class Explorer {
     }
 
     /**
-     * Returns whether stepping down must be explored as a separate step. Usually an idle leader is equivalent to one
-     * that has stepped down. That does not hold if the leader may have to propose later, after it learns a chosen value
-     * or after its sync completes.
+     * Returns whether stepping down must be explored as a separate step. Usually it need not be, because a leader that
+     * takes no further step is equivalent to one that has stepped down. That does not hold if the leader may have to
+     * propose later, after it learns a chosen value or after its sync completes.
      */
     private boolean steppingDownMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();
@@ -386,7 +386,7 @@ final class Explorer {
         return reached;
     }
 
-    /** Adds the part of a message that still matters. */
+    /** Adds to the next state the part of a message that can still affect its receiver. */
     private int putRest(int id, int reached) {
         if (!bounds.reduced()) {
             return put(id, reached);

@@ -71,8 +71,8 @@ final class Local {
     }
 
     /**
-     * Returns whether the cluster cannot distinguish the two states. A vote below the promised ballot matters only
-     * while promises can still be requested.
+     * Returns whether the two states look the same to the rest of the cluster. A vote below the promised ballot is
+     * compared only if the node can still send a promise or restart, because nothing else reveals such a vote.
      */
     boolean isEquivalentTo(Local other) {
         for (int slot = 1; slot < votes.length; slot++) {

@@ -108,12 +108,17 @@ final class MessageTable {
     }
 
     /**
-     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and progress reports
-     * ({@code Holds}) are not carried, because they affect only timing, and timing is arbitrary in this model. Catch-up
-     * messages are not carried, because catch-up is a separate step. A rejection, or a heartbeat that reports no chosen
-     * slot, only makes a node step down or campaign in a higher round. Nodes may do both at any time, so these messages
-     * are omitted when states are reduced. A membership change also causes proposals for slots beyond the last explored
-     * slot, and these proposals are dropped.
+     * Returns whether the modelled network carries a message. These messages are left out:
+     *
+     * <ul>
+     *   <li>Pre-votes, heartbeat responses and progress reports ({@code Holds}). They affect only timing, which is
+     *       arbitrary in this model.
+     *   <li>Catch-up messages. The explorer models a catch-up as a single step instead.
+     *   <li>Proposals for slots beyond the last explored slot. A membership change causes such proposals.
+     *   <li>Rejections, and heartbeats that report no chosen slot, if state reduction is enabled ({@link
+     *       Bounds#reduced}). Their only effect is that a node steps down or campaigns in a higher round, and the model
+     *       already lets a node do so at any time.
+     * </ul>
      */
     boolean isCarried(Message message) {
         if (message instanceof Heartbeat heartbeat) {
@@ -127,8 +132,9 @@ final class MessageTable {
     }
 
     /**
-     * If states are reduced, clears the chosen prefix that a vote reports. That prefix only indicates from which node
-     * values could be fetched.
+     * Returns a message without the details that cannot affect safety, if state reduction is enabled. A vote reports
+     * how many slots its sender knows to be chosen, and this method sets that number to 0. The number only tells the
+     * receiver from which node it could fetch missing values.
      */
     Message canonical(Message message) {
         return bounds.reduced() && message instanceof Accepted accepted
@@ -161,7 +167,7 @@ final class MessageTable {
 
     /**
      * Returns the part of a message that still matters. Once the receiver has voted for an {@code Accept}, only the
-     * chosen prefix in that message matters, so the result is the equivalent heartbeat.
+     * commit index in that message matters. The result is then the heartbeat that reports the same commit index.
      */
     int rest(NumberedMessage numberedMessage, Local receiver, boolean fragile) {
         return numberedMessage.slot > 0
@@ -172,10 +178,11 @@ final class MessageTable {
     }
 
     /**
-     * Returns whether a duplicate of an {@code Accept} could only repeat the response. While the receiver may still
-     * crash, a duplicate can have two other effects. First, it can make the receiver write its chosen prefix to disk,
-     * because the prefix is recorded along with votes. Second, it can make the receiver send a vote that reached its
-     * disk but was not sent before a crash.
+     * Returns whether the receiver has already voted for an {@code Accept}, so that a duplicate would only make it
+     * repeat its response. If the receiver may still crash ({@code fragile}), a duplicate can have two further effects.
+     * First, the receiver may write its commit index to disk, because the commit index is written along with votes.
+     * Second, the receiver may send a vote that reached its disk but was not sent before a crash. In that case the
+     * result is true only once the receiver's disk records all explored slots as chosen.
      */
     private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

@@ -1,14 +1,15 @@
 package dev.multipaxos.verification.explore;
 
 /**
- * Tracks which nodes have campaigned in which round, as one bit mask per round in the state vector.
+ * Tracks which nodes have campaigned (started an election) in which round. A ballot consists of a round and a node id.
+ * The state vector, which encodes the cluster's state as numbers, holds one bit mask of nodes per round.
  *
  * <p>A node may campaign in any round above the highest round that it knows, because a message could have informed it
- * of the rounds in between. Reduction, the explorer's option to skip equivalent states, adds three rules to this one.
- * First, each round is used only once. Second, a round may be skipped only if a node can still use it later. Third,
- * nodes begin to campaign in id order: node 2 only after node 1, and so on. The runs that these rules exclude differ
- * only in ballot numbers and proposer ids. The third rule does not apply if the membership can change, because nodes
- * are then not interchangeable.
+ * of the rounds in between. If the explorer skips equivalent states (an option called reduction), three more rules
+ * apply. First, each round is used only once. Second, a round may be skipped only if a node can still use it later.
+ * Third, nodes begin to campaign in id order: node 2 only after node 1, and so on. The runs that these rules exclude
+ * differ only in ballot numbers and proposer ids. The third rule does not apply if the membership can change, because
+ * nodes are then not interchangeable.
  */
 final class Rounds {
 

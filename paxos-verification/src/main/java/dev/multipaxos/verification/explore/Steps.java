@@ -174,7 +174,7 @@ final class Steps {
         return outcomes.get(at);
     }
 
-    /** Returns whether a response in flight would no longer change its receiver. */
+    /** Returns whether delivering a response that is in flight would leave the receiver's state unchanged. */
     boolean isRedundant(Local receiver, int answer) {
         try {
             return outcome(receiver, answer).changesNothing(receiver);
@@ -261,8 +261,8 @@ final class Steps {
     /**
      * Makes a node campaign in a round. If necessary, the node first learns that other nodes have promised a ballot of
      * the previous round. Then time passes until the node campaigns, and every pre-vote is granted. This models the
-     * worst case for clocks and {@code Election}. If the node is a leader, it is isolated during this time, so the
-     * messages that it sends are lost.
+     * worst case for the timeouts and pre-votes of {@code Election}. If the node is a leader, it is isolated during
+     * this time, so the messages that it sends are lost.
      */
     private Turn campaign(NodeState state, long round) {
         if (round == nextRound(state)) {
@@ -330,7 +330,7 @@ final class Steps {
         return turn;
     }
 
-    /** Proposes the membership change, regardless of which nodes are ready. */
+    /** Proposes the membership change without checking whether the nodes are ready for it. */
     private Turn change(NodeState state) {
         Turn turn = turn(state);
         turn.take(new Input.Propose(wanted));

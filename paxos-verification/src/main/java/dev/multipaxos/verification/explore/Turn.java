@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs one turn of a node: the node handles an input and produces its output. The turn uses the real replica and the
- * real durability gate, both restored to a given state. The gate holds messages back until the disk is synced. Every
- * outgoing message is immediately checked against the disk.
+ * Runs one turn (event loop iteration) of a node: the node handles an input and produces its output. The turn uses the
+ * real replica and the real durability gate, both restored to a given state. The gate holds messages back until the
+ * disk is synced. Every outgoing message is immediately checked against the disk.
  */
 final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 
@@ -55,7 +55,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
         return sent;
     }
 
-    /** The votes that became durable. */
+    /** Returns the votes that became durable in this turn. */
     List<Record.Accepted> votes() {
         return votes;
     }

@@ -28,7 +28,10 @@ final class VoterSets {
         return nodes.stream().mapToInt(node -> 1 << node).sum();
     }
 
-    /** Returns whether these nodes form a quorum for a slot. Returns false while the slot's voters are undetermined. */
+    /**
+     * Returns whether these nodes form a quorum for a slot. Returns false while the slot's voters are unknown, because
+     * an earlier slot that could change the membership is not chosen yet.
+     */
     boolean choose(int[] row, int slot, int voters) {
         int members = before;
         for (int earlier = 1; before != after && earlier <= slot - bounds.alpha(); earlier++) {

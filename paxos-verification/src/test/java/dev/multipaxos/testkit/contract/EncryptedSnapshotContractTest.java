@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Runs the snapshot contract on an encrypted {@code FileStorage}. This test runs only nightly, because {@code
- * EncryptionTest} covers most of the same behavior.
+ * Runs the snapshot contract (the test suite that every snapshot store must pass) on an encrypted {@code FileStorage}.
+ * This test runs only nightly, because {@code EncryptionTest} covers most of the same behavior.
  */
 @EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
 class EncryptedSnapshotContractTest extends FileSnapshotContractTest {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the storage contract on an encrypted {@code FileStorage}. This test runs only nightly, because {@code
- * EncryptionTest} covers most of the same behavior.
+ * Runs the storage contract (the test suite that every storage must pass) on an encrypted {@code FileStorage}. This
+ * test runs only nightly, because {@code EncryptionTest} covers most of the same behavior.
  */
 @EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
 class EncryptedStorageContractTest extends DurableStorageContract {

@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the snapshot contract on a {@code FileStorage} on a real disk. */
+/**
+ * Runs the snapshot contract (the test suite that every snapshot store must pass) on a {@code FileStorage} on a real
+ * disk.
+ */
 class FileSnapshotContractTest extends SnapshotStoreContract {
 
     @TempDir

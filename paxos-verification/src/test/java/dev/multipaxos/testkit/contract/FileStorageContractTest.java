@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the storage contract on a {@code FileStorage} on a real disk. The journal's segment files are small, which
- * forces the journal to rotate to new files.
+ * Runs the storage contract (the test suite that every storage must pass) on a {@code FileStorage} on a real disk. The
+ * journal's segment files are small, which forces the journal to rotate to new files.
  */
 class FileStorageContractTest extends DurableStorageContract {
 

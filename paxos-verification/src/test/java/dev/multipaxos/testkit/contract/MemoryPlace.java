@@ -3,7 +3,9 @@ package dev.multipaxos.testkit.contract;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.testkit.MemoryStorage;
 
-/** Provides a {@link MemoryStorage} to the contract tests. That object also simulates the underlying disk. */
+/**
+ * Provides a {@link MemoryStorage} to the contract tests. The {@code MemoryStorage} also simulates the underlying disk.
+ */
 final class MemoryPlace implements StoragePlace {
     private MemoryStorage disk = new MemoryStorage();
 

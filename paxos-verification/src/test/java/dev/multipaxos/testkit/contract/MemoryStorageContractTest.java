@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.contract;
 
-/** Runs the storage contract on the in-memory storage. */
+/** Runs the storage contract (the test suite that every storage must pass) on the in-memory storage. */
 class MemoryStorageContractTest extends DurableStorageContract {
 
     @Override

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * Runs the transport contract on the Netty transport over loopback. The test client implements the framing that {@code
- * docs/internals/transport.md} describes.
+ * Runs the transport contract (the test suite that every transport must pass) on the Netty transport over loopback. The
+ * test client implements the framing that {@code docs/internals/transport.md} describes.
  */
 class NettyTransportContractTest extends TransportContract {
 

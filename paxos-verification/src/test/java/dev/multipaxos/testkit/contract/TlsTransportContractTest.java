@@ -14,7 +14,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the transport contract on the Netty transport with TLS between the nodes. The clients use plaintext. */
+/**
+ * Runs the transport contract (the test suite that every transport must pass) on the Netty transport with TLS between
+ * the nodes. The clients use plaintext.
+ */
 class TlsTransportContractTest extends NettyTransportContractTest {
 
     private static final String KEY = " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";

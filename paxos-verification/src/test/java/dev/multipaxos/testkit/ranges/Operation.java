@@ -29,7 +29,10 @@ final class Operation {
     /** The end time of an operation that has not ended. With this value, the operation precedes no other operation. */
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** Requires that one counter is not negative, and then adds an amount to a counter. */
+    /**
+     * A transaction step that adds an amount to counter {@code changed}, on condition that counter {@code checked} is
+     * not negative.
+     */
     record CheckedAdd(int checked, int changed, long amount) {}
 
     final Kind kind;

@@ -35,10 +35,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Simulates one history without consensus, using the production code of the range state machines, the clients and the
- * maintenance. Messages are delayed, reordered or lost. Clients and hosts can be killed after sending any message, and
- * clocks are skewed and jump. In some histories, the ranges start with the older command format (format 1), requests
- * are batched, or replicas keep their state in a store.
+ * Simulates one history of transactions over ranges, which are groups that each store a span of keys. Consensus is not
+ * simulated. The state machines, the clients and the hosts' background maintenance are the production code. Messages
+ * are delayed, reordered or lost. Clients and hosts can be killed after sending any message, and clocks are skewed and
+ * jump. In some histories, the ranges start with the older command format (format 1), requests are batched, or replicas
+ * keep their state in a store.
  */
 final class RangeModel implements World {
 
@@ -94,7 +95,8 @@ final class RangeModel implements World {
     private final Groups network;
 
     /**
-     * The size of the clock jump in this history, or 0. It affects two of three clocks while {@code isJumped} is true.
+     * The size of the clock jump in this history, or 0. The jump affects two out of every three clocks while
+     * {@code isJumped} is true.
      */
     private final long jumpMicros;
 
@@ -116,8 +118,8 @@ final class RangeModel implements World {
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
         tickNanos = Math.max(8 * delayNanos, Maintenance.TICK.toNanos());
         jumpMicros = random.nextInt(4) == 0 ? JUMPS_MICROS[random.nextInt(JUMPS_MICROS.length)] : 0;
-        // A clock jump can leave a timestamp in the future. If it is at most 6 s ahead, a commit waits until that time,
-        // so the deadline must be longer.
+        // After a clock jump, a commit's timestamp may lie in the future. The commit then waits up to 6 s for that time
+        // to come, so the deadline must be longer than 6 s.
         deadline = Duration.ofNanos(Math.max(20 * delayNanos, jumpMicros == 0 ? 4_000_000_000L : 10_000_000_000L));
         rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0 && jumpMicros == 0);
         hasStores = random.nextInt(4) == 0;

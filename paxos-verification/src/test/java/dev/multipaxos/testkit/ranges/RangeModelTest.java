@@ -7,8 +7,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs histories of the range state machines without consensus. {@code -Dranges.seeds} sets the number of seeds, and
- * {@code -Dranges.first} sets the first seed.
+ * Runs random transactions against the state machines of ranges (groups that each store a span of keys), without
+ * consensus. {@code -Dranges.seeds} sets the number of seeds, and {@code -Dranges.first} sets the first seed.
  */
 class RangeModelTest {
 

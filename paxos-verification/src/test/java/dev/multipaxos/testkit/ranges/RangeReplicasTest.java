@@ -45,7 +45,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that all kinds of replicas that can share a group compute the same results, digests and snapshots. */
+/**
+ * Checks that all kinds of replicas of a range (a group that stores a span of keys) compute the same results, digests
+ * and snapshots. A replica may keep its state in the heap or in a store, or run an earlier library version.
+ */
 class RangeReplicasTest {
 
     private static final String NAME = GroupNames.of(GroupNames.FIRST);
@@ -79,6 +82,7 @@ class RangeReplicasTest {
         }
     }
 
+    /** Format 1 is the older command format, which a range uses to stay compatible with the earlier library version. */
     @Test
     @SuppressWarnings("unchecked") // The earlier version has its own message classes.
     void a_replica_of_format_1_equals_a_replica_of_the_earlier_version() throws Exception {

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
-/** Tests divergence detection between complete nodes. */
+/** Tests how complete nodes detect divergence: replicas whose states or results differ although the log is the same. */
 class DifferingCopiesTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);

@@ -135,6 +135,7 @@ class DiskFaultsTest {
         return bytes.array();
     }
 
+    /** A batch is the data that is written between two fsyncs. */
     @Test
     void bit_rot_spares_the_last_batch_of_a_journal_but_may_hit_any_part_of_other_files() throws Exception {
         DiskFile journal = written(JOURNAL, 1000, 1000);

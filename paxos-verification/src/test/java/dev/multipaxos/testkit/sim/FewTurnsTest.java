@@ -30,9 +30,9 @@ class FewTurnsTest {
                 .orElseThrow();
     }
 
+    /** The event loop learns only at its next timer tick that the command was executed. */
     @Test
-    void a_single_command_completes_without_waking_the_loop_and_the_loop_catches_up_at_the_next_tick()
-            throws Exception {
+    void a_single_command_completes_without_waking_the_loop() throws Exception {
         SteppedNode<Long, Long> node = cluster.member(leader).node;
         CompletableFuture<Long> call = node.propose(1L, DEADLINE);
         cluster.settle();
@@ -42,6 +42,7 @@ class FewTurnsTest {
         assertThat(node.replica().slotOut()).isGreaterThan(node.replica().chosenUpTo());
     }
 
+    /** A session can have only a window of commands in flight, so later calls wait for the state machine's progress. */
     @Test
     void more_calls_than_the_session_window_complete_without_a_tick() throws Exception {
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
@@ -54,6 +55,7 @@ class FewTurnsTest {
         }
     }
 
+    /** The in-memory buffer of slots is circular, and an entry is reused only after its slot was executed. */
     @Test
     void sequential_calls_wrap_around_the_slot_buffer_without_a_tick() throws Exception {
         for (int i = 0; i < 300; i++) {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class ForeignStateTest {
 
     /**
-     * {@return the combined coverage of the runs with several seeds; a run fails with a violation if a node accepts
-     * foreign state}
+     * {@return how often each fault and situation occurred in the runs with several seeds} A run throws if a node
+     * accepts foreign state, which is the state of another cluster.
      */
     private static Coverage run(Fault fault, int seeds) {
         SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))
@@ -39,11 +39,16 @@ class ForeignStateTest {
                 .isGreaterThan(3);
     }
 
+    /** The joining node holds the state of another cluster. It announces that state and offers it to the members. */
     @Test
     void no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster() {
         assertThat(run(Fault.FOREIGN_JOINER, 5).count(Fault.FOREIGN_JOINER)).isGreaterThan(10);
     }
 
+    /**
+     * With this seed, a disk fault stops a node during its handshake with a joining node. The simulation must not
+     * report that stop as a violation.
+     */
     @Test
     void a_disk_fault_may_stop_a_node_during_the_handshake_of_a_joining_node() {
         Simulation simulation = new Simulation(268862529403809L, SimulationConfig.DEFAULT);
@@ -51,6 +56,10 @@ class ForeignStateTest {
                 .isPositive();
     }
 
+    /**
+     * A node is started many times on an old copy of its directory. Each start increases the copy's boot count, which
+     * must not make the copy look up to date.
+     */
     @Test
     void no_node_admits_a_stale_data_directory_that_was_started_many_times() {
         assertThat(run(Fault.OLD_DISK, 20).count(Situation.OLD_COPY_STARTED_OFTEN))

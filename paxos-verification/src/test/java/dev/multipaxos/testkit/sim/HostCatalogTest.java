@@ -19,7 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how groups are created, moved and removed, and how simulated hosts join and retire. */
+/**
+ * Tests how groups are created, moved and removed, and how simulated hosts join and retire. The <i>catalog</i> is the
+ * metadata group that records all hosts and groups.
+ */
 class HostCatalogTest {
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
@@ -49,6 +52,7 @@ class HostCatalogTest {
         world.await(world.host(host).runtime().catalogNode().transferLeadership(host, SteppedHosts.TIMEOUT));
     }
 
+    /** A storage id identifies a host's data directory. */
     @Test
     void a_host_cannot_announce_a_second_storage_id() {
         CatalogMachine machine = new CatalogMachine(new Catalog());
@@ -207,6 +211,7 @@ class HostCatalogTest {
                 "the new group opens", world.elections(3), () -> world.host(3).open("b") != null);
     }
 
+    /** Moving a replica from a host to the same host recreates it. That move cannot finish while the host is dead. */
     @Test
     void a_dead_host_whose_replica_is_being_recreated_does_not_block_the_removal_of_the_group() {
         bootstrapWithGroup(3);

@@ -84,6 +84,7 @@ class HostJournalCompactionTest {
         world.await(taken);
     }
 
+    /** A corrupt snapshot is repaired by taking a new snapshot, possibly at the same slot. */
     @Test
     void a_large_snapshot_can_be_taken_twice_at_one_slot_which_a_repair_requires() throws IOException {
         try (FileStorage files = FileStorage.on(new SimulatedDisk("disk"), Runnable::run, world.random::nextLong)

@@ -145,6 +145,7 @@ class HostPlacementTest {
         assertThat(outcomes).containsExactly("kept", "rebuilt", "too late");
     }
 
+    /** The group's only replica is moving. The move is cancelled before the target host has the complete state. */
     @Test
     void a_cancellation_keeps_the_only_replica_until_the_target_has_taken_over() {
         bootstrap(3);
@@ -236,8 +237,9 @@ class HostPlacementTest {
         assertThat(names).allMatch(name -> entry(name).moves() == 0);
     }
 
+    /** The only other full host, which had executed those commands, is lost. */
     @Test
-    void a_full_host_recovers_from_a_witness_the_commands_that_only_the_lost_host_had_executed() {
+    void a_full_host_fetches_missed_commands_from_a_witness() {
         world.witnesses.add(3);
         world.bootstrap(3);
         create("a", 0);

@@ -73,6 +73,7 @@ class HostQuiescenceTest {
         assertThat(count(group, HostInvariantChecker.TIMER)).isOne();
     }
 
+    /** A state machine tracks sessions if it implements {@code sessionEnded}. */
     @Test
     void a_host_renews_a_session_that_the_state_machine_tracks_until_the_host_dies() {
         bootstrapWithLongTicks();

@@ -149,6 +149,7 @@ class HostSlotPathTest {
         finish(load);
     }
 
+    /** While only a few groups are busy, a group may still have several slots in flight. */
     @Test
     void a_few_busy_groups_keep_their_pipelines() {
         BusyGroups load = load(3);
@@ -254,6 +255,7 @@ class HostSlotPathTest {
         finish(load);
     }
 
+    /** The test alters the member ids and the storage id (which identifies a disk) that accompany a real vote. */
     @Test
     void a_vote_counts_only_if_it_comes_from_the_placement_and_storage_of_its_sender() {
         BusyGroups load = saturate();

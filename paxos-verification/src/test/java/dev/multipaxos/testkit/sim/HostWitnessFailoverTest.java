@@ -50,6 +50,7 @@ class HostWitnessFailoverTest {
         }
     }
 
+    /** The lagging host has missed the move of a replica to the witness, and the leader is then killed. */
     @Test
     void a_lagging_host_learns_from_the_witness_that_the_witness_has_become_a_member() {
         SteppedHosts world = new SteppedHosts(1);

@@ -40,9 +40,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one history of range transactions on complete simulated hosts, under the faults of {@link HostChaos}. Each call
- * is made directly on a host that runs the target group, as an application that embeds the host would do. {@code
- * HostClient} is therefore not simulated.
+ * Runs one history of transactions over ranges, which are groups that each store a span of keys. The ranges run on
+ * complete simulated hosts, under the faults of {@link HostChaos}. Each call is made directly on a host that runs the
+ * target group, as an application that embeds the host would do. {@code HostClient} is therefore not simulated.
  */
 final class HostedRanges implements World {
 

@@ -4,7 +4,10 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in how the members agree on the feature levels that all of them support. */
+/**
+ * Bugs in how the members agree on the feature levels that all of them support. A feature level is a number that
+ * identifies the features of a version.
+ */
 final class LevelMutants {
 
     private LevelMutants() {}

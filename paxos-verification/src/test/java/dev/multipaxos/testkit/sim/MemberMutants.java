@@ -201,8 +201,8 @@ final class MemberMutants {
     }
 
     /**
-     * Bugs that appear after the other members have been removed. They affect a member that returns to the cluster or
-     * that is the only member.
+     * Bugs that appear after members have been removed. They affect a member that returns to the cluster, or the only
+     * remaining member.
      */
     static List<Mutant> left() {
         return List.of(

@@ -17,8 +17,9 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 
 /**
- * Checks that the catalog never tells a host to delete a replica that its group's log still needs, and that no witness
- * leads a group. The check runs every two simulated milliseconds.
+ * Checks two invariants. The catalog (the metadata group) never tells a host to delete a replica that its group still
+ * needs. A witness (a member without a state machine) never leads a group. The check runs every two simulated
+ * milliseconds.
  */
 final class NeededReplicas {
 

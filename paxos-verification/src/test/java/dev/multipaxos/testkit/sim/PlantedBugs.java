@@ -18,9 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code bin/planted-bugs}. The command plants each bug and runs consecutive seeds until two seeds have
- * caught that bug. Each search runs on one thread and reports that thread's CPU time, so other load does not affect the
- * figures.
+ * Implements {@code bin/planted-bugs}. The command plants each deliberate bug in the library, and runs the simulation
+ * with consecutive seeds until two seeds have caught that bug. Each search runs on one thread and reports that thread's
+ * CPU time, so other load does not affect the figures.
  */
 public final class PlantedBugs {
 
@@ -42,7 +42,9 @@ public final class PlantedBugs {
             """;
     private static final String ROW = "%-36s %5s %7s  %s%n";
 
-    /** The result of a search. If the bug survived, {@code caught} is null and {@code otherwise} gives the reason. */
+    /**
+     * The result of a search. If the bug was not caught, {@code caught} is null and {@code otherwise} gives the reason.
+     */
     private record Searched(Plant bug, @Nullable Catch caught, String otherwise, long tried, double seconds) {}
 
     private final PrintStream out;
@@ -105,7 +107,7 @@ public final class PlantedBugs {
         }
         long caught = all.stream().filter(searched -> searched.caught() != null).count();
         if (records) {
-            // A bug that survived is not recorded, so PlantedBugsTest fails until the bug is caught.
+            // A bug that was not caught is not recorded, so PlantedBugsTest fails until the bug is caught.
             record(all);
         }
         out.println(

@@ -20,8 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the simulation detects every planted bug. The test uses recorded seeds; run {@code bin/planted-bugs} to
- * search for these seeds again. This test takes minutes, so it runs only with {@code -Pall}.
+ * Checks that the simulation detects every planted (deliberate) bug. The test replays the seeds that are recorded as
+ * catching each bug. Run {@code bin/planted-bugs} to search for these seeds again. This test takes minutes, so it runs
+ * only with {@code -Pall}.
  */
 class PlantedBugsTest {
 

@@ -19,8 +19,9 @@ class PlantsTest {
     private static final Map<String, Catch> RECORDED = Catch.recorded();
 
     /**
-     * Checks all mutants without running them. Only the pending mutants (those that cannot be detected yet) are
-     * compiled here, because the other mutants are compiled when they are planted.
+     * Checks all mutants (bugs that are planted by changing the source text) without running them. Only the pending
+     * mutants (those that cannot be detected yet) are compiled here, because the other mutants are compiled when they
+     * are planted.
      */
     @Test
     void every_mutant_still_matches_the_source_code() {

@@ -86,7 +86,7 @@ class SessionOutageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {25, 65, 3_600})
-    void after_a_lost_majority_a_live_session_stays_and_dead_ones_get_a_full_timeout(int seconds) throws Exception {
+    void after_a_majority_outage_only_dead_sessions_end_and_only_after_a_full_timeout(int seconds) throws Exception {
         int survivor = leader();
         int first = next(survivor);
         int second = next(first);
@@ -107,8 +107,9 @@ class SessionOutageTest {
         assertThat(holder(survivor).lastSession).isEqualTo(sessions[survivor]);
     }
 
+    /** Also checks that a node that replays its journal ends the same sessions. */
     @Test
-    void sessions_get_a_full_timeout_after_a_total_outage_and_a_replay_ends_the_same_sessions() throws Exception {
+    void sessions_get_a_full_timeout_after_a_total_outage() throws Exception {
         ALL.forEach(cluster::kill);
         cluster.pass(Duration.ofDays(8));
         for (int id : ALL) {

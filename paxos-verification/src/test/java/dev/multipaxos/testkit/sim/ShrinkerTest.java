@@ -61,6 +61,7 @@ class ShrinkerTest {
         assertThat(smallest.event()).isEqualTo(100);
     }
 
+    /** Healing is the end of fault injection. A violation after that point is shrunk by ending the faults sooner. */
     @Test
     void a_violation_after_healing_is_shrunk_by_reducing_the_events_before_healing() {
         Function<Reproduction, @Nullable Violation> stuck =

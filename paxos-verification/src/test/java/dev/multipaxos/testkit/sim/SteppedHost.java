@@ -67,8 +67,8 @@ final class SteppedHost extends SimulatedHost {
     }
 
     /**
-     * {@return the id of the group whose state machine is being created, or 0 if the state machine only verifies a
-     * snapshot}
+     * {@return the id of the group whose state machine is being created, or 0 if that state machine is created only to
+     * verify a snapshot}
      */
     private int opens(String name) {
         GroupChecker group = opening(name);

@@ -18,10 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Explores a cluster with and without the explorer's state reduction, and checks that both runs reach the same
- * combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in the names
- * of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's votes below
- * its promised ballot, so the test does not compare them.
+ * Runs the model checker with and without state reduction, its option to skip equivalent states. Both runs must reach
+ * the same combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in
+ * the names of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's
+ * votes below its promised ballot, so the test does not compare those votes.
  */
 class ReductionTest {
 
