@@ -201,8 +201,7 @@ class CrashTest {
             byte[] before = copy.forced().getOrDefault(String.valueOf(wal.getFileName()), new byte[0]);
             boolean appendedOnly =
                     before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
-            int kept =
-                    appendedOnly ? before.length : 0; // Before a reset, SQLite copied the WAL into the database.
+            int kept = appendedOnly ? before.length : 0; // Before a reset, SQLite copied the WAL into the database.
             Files.write(wal, Arrays.copyOf(now, kept + random.nextInt(now.length - kept + 1)));
         }
     }

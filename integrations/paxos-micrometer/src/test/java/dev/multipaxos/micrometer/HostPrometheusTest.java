@@ -109,8 +109,7 @@ class HostPrometheusTest {
 
     /** The queries return data, idle hosts raise no alert, and stopping hosts raises the expected alerts. */
     @Test
-    void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory)
-            throws IOException {
+    void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory) throws IOException {
         Path program = program("prometheus");
         LocalNetwork network = new LocalNetwork(1);
         List<Integer> ports = List.of(start(1, network), start(2, network), start(3, network));

@@ -42,8 +42,7 @@ public final class ReadingConnection extends JDBC4Connection {
             Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
-    private final @Nullable List<Statement> lent =
-            new ArrayList<>(); // guarded by itself; null during super(...)
+    private final @Nullable List<Statement> lent = new ArrayList<>(); // guarded by itself; null during super(...)
     private int sweptAt = SWEPT_AT;
     private final PreparedStatement slot;
     private final List<Object> initialDriverSettings;
