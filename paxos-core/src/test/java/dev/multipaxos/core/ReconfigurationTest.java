@@ -24,7 +24,7 @@ class ReconfigurationTest {
 
     /** The change completes although no commands are proposed meanwhile. */
     @Test
-    void a_dead_member_is_replaced_without_traffic() {
+    void a_dead_member_is_replaced_while_no_commands_are_proposed() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         proposeSome(cluster, "before");

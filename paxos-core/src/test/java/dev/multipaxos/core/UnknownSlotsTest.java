@@ -47,7 +47,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void a_promise_reports_lost_slots_as_unknown_and_no_chunk_covers_them() {
+    void a_promise_reports_lost_slots_as_unknown_rather_than_empty() {
         choose();
         assertThat(cluster.replica(3).isUnknown(1)).isTrue();
         cluster.step(3, new Input.Received(2, new Prepare(new Ballot(9, 2), 1)));
@@ -58,7 +58,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns() {
+    void a_lost_vote_blocks_proposals_and_reads_until_the_other_voter_is_back() {
         choose();
         cluster.tickAll(20 * cluster.parameters.electionTicks());
         assertThat(cluster.choices).containsOnlyKeys(1L);
@@ -118,7 +118,7 @@ class UnknownSlotsTest {
      * with at least the ballot of the lost vote.
      */
     @Test
-    void a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value() {
+    void only_a_chosen_value_or_a_vote_with_no_lower_ballot_makes_up_for_a_lost_vote() {
         Configuration three = Configuration.majority(1, 2, 3);
         Ballot ballot = new Ballot(9, 2);
         Ballot lost = new Ballot(5, 1);

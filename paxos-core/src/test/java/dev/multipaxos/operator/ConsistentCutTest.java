@@ -24,7 +24,7 @@ class ConsistentCutTest {
     }
 
     @Test
-    void rounds_that_keep_changing_give_no_cut() throws IOException {
+    void no_consistent_state_is_found_while_a_log_grows_in_every_round() throws IOException {
         AtomicLong slot = new AtomicLong();
 
         assertThat(ConsistentCut.repeatUntilEqual(() -> Map.of(1, 5L, 2, slot.incrementAndGet())))

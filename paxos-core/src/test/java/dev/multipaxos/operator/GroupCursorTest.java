@@ -28,7 +28,7 @@ class GroupCursorTest {
     }
 
     @Test
-    void an_isolated_replica_confirms_nothing() {
+    void a_single_replica_cannot_confirm_the_end_of_the_log() {
         assertThat(GroupCursor.idleSlot(List.of(idle(1, 4)))).isEqualTo(GroupCursor.UNCONFIRMED);
         assertThat(GroupCursor.idleSlot(List.of(idle(1, 4), idle(2, 7)))).isEqualTo(GroupCursor.UNCONFIRMED);
     }

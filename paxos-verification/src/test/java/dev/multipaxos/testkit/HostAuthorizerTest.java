@@ -151,7 +151,7 @@ class HostAuthorizerTest {
 
     /** A client that is denied access must not be able to tell whether a group of that name exists. */
     @Test
-    void a_forbidden_group_looks_like_a_forbidden_name_without_a_group() throws IOException {
+    void a_client_without_permission_cannot_tell_whether_a_group_exists() throws IOException {
         assertThat(ask(new ClientMessage.Locate(7, "secret")))
                 .isEqualTo(ask(new ClientMessage.Locate(7, "absent")))
                 .isInstanceOfSatisfying(

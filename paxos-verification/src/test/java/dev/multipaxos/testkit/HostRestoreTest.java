@@ -92,7 +92,7 @@ class HostRestoreTest {
      * vote again without remembering its promises.
      */
     @Test
-    void restored_groups_do_not_open_before_all_hosts_have_met() throws IOException {
+    void restored_groups_do_not_open_before_all_hosts_have_connected() throws IOException {
         try (NewHosts fresh = new NewHosts(directory.path(), 1, 2, 3);
                 Restoration restoration = Restoration.ofBackup(FULL)) {
             restoration.restore(1, fresh.membership(), "test", fresh.storage(1));

@@ -37,7 +37,7 @@ class JournalWriterTest {
 
     /** Records that belong to no slot, such as the promise, must survive the trim, so new copies are written. */
     @Test
-    void journal_metadata_is_appended_again_after_the_durable_end_before_a_trim() throws StorageException {
+    void journal_metadata_is_appended_again_so_that_it_survives_a_trim() throws StorageException {
         append(new Record.Promised(new Ballot(3, 1)));
         append(new Record.Accepted(1, PROMISED, Value.NO_OP));
         append(new Record.Installed(4));

@@ -103,7 +103,7 @@ class LogClockTest {
     }
 
     @Test
-    void a_timer_is_not_due_again_until_one_second_after_a_batch_was_proposed_for_the_timer() {
+    void a_due_timer_triggers_a_batch_and_is_retried_after_one_second() {
         timer = wall + 100;
         run(90);
         assertThat(clock.isTimerDue()).isFalse();

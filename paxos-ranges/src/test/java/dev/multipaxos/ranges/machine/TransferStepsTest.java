@@ -133,7 +133,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void a_group_recreated_by_a_late_driver_receives_no_keys() {
+    void a_range_that_a_delayed_transfer_recreates_receives_no_keys() {
         target.apply(Request.newBuilder().setExpect(arrival(8)));
         target.apply(Request.newBuilder().setOpen(arrival(7)));
         assertThat(target.read("x", 0).getStatus()).isEqualTo(Status.MOVED);

@@ -348,9 +348,8 @@ final class ConsensusChecker {
             long over = number;
             check(
                     proposal == null || proposal.value.equals(slot.executed),
-                    () -> "a watermark is over the sender's own choices: the watermark of node " + node + " at "
-                            + ballot + " covers slot " + over
-                            + ", where the chosen value differs from the node's proposal");
+                    () -> "no losing proposal is announced as chosen: the watermark of node " + node + " at " + ballot
+                            + " covers slot " + over + ", where the chosen value differs from the node's proposal");
         }
         watermarks.put(node, new Watermark(ballot, Math.max(from, upTo)));
     }

@@ -35,7 +35,7 @@ final class DiskWork {
             fails(
                     e,
                     Situation.STOPPED_BY_DISK,
-                    "the storage of node " + node.id() + " fails without an injected fault");
+                    "unexpected storage failure: node " + node.id() + " fails without an injected fault");
             return false;
         } catch (SimulatedPowerLoss e) {
             fails(e, Situation.STOPPED_BY_DISK, "unexpected power loss at node " + node.id());
@@ -44,7 +44,7 @@ final class DiskWork {
             fails(
                     e,
                     Situation.STOPPED_BY_DISK,
-                    "the storage of node " + node.id() + " fails without an injected fault");
+                    "unexpected storage failure: node " + node.id() + " fails without an injected fault");
             return false;
         }
     }

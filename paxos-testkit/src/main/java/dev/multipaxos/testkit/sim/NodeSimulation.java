@@ -403,7 +403,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 }
                 leakCheck.scan(node.parts());
             }
-            check(leakCheck.areNone(), () -> "quiet means empty: " + node + " has fields that are " + leakCheck);
+            check(leakCheck.areNone(), () -> "no leaks: " + node + " has fields that are " + leakCheck);
         }
     }
 

@@ -185,7 +185,7 @@ final class SimulatedWiring implements Wiring {
         outages.onNewBatch(accept, batch, renews, machine.slot(), node.clock().nanoTime());
         Checks.check(
                 renews || ahead <= (renewed ? STAMP_AHEAD_RENEWED_MILLIS : STAMP_AHEAD_MILLIS),
-                () -> "stamps: node " + node.id() + " timestamps a batch " + ahead
+                () -> "timestamps: node " + node.id() + " timestamps a batch " + ahead
                         + " ms ahead of the log time, more than a wall clock may jump: " + accept);
         renewed = renews || (renewed && ahead <= STAMP_AHEAD_MILLIS);
         observeLogTime(batch.stampMillis());

@@ -19,17 +19,20 @@ final class BackupMutants {
                 operator(
                                 "GroupCursor",
                                 "IDLE_MINORITY_CONFIRMS",
-                                "one idle replica confirms the end of a group's log",
+                                "a backup trusts a single idle replica, instead of a quorum, about where a group's log"
+                                        + " ends",
                                 "agreeing >= one.idleQuorum()",
                                 "agreeing >= 1")
-                        .foundBy("operator.GroupCursorTest.an_isolated_replica_confirms_nothing"),
+                        .foundBy("operator.GroupCursorTest.a_single_replica_cannot_confirm_the_end_of_the_log"),
                 Mutant.runtime(
                                 "host/backup/PositionReport",
                                 "VOTER_REPORTS_IDLE",
-                                "a replica with a vote after its chosen slots reports that it is idle",
+                                "a replica tells a backup that its log ends at its last chosen slot, although it has"
+                                        + " voted in a later slot",
                                 "replica.top() <= replica.chosenUpTo()",
                                 "true")
-                        .foundBy("runtime.host.backup.PositionReportTest.a_replica_with_a_later_vote_is_not_idle"),
+                        .foundBy("runtime.host.backup.PositionReportTest"
+                                + ".a_replica_with_a_vote_after_its_last_chosen_slot_is_not_idle"),
                 Mutant.runtime(
                                 "host/journal/LogTail",
                                 "BACKUP_GETS_AN_OLD_VOTE",
@@ -40,14 +43,17 @@ final class BackupMutants {
                 operator(
                                 "ConsistentCut",
                                 "CUT_OF_CHANGING_GROUPS",
-                                "a backup counts as consistent although the groups changed between two rounds",
+                                "a backup counts as showing all groups at one moment, although their logs grew between"
+                                        + " its last two rounds of copying",
                                 "after.equals(before)",
                                 "true")
-                        .foundBy("operator.ConsistentCutTest.rounds_that_keep_changing_give_no_cut"),
+                        .foundBy("operator.ConsistentCutTest"
+                                + ".no_consistent_state_is_found_while_a_log_grows_in_every_round"),
                 operator(
                                 "BackupScan",
                                 "GAP_COUNTS_AS_COMPLETE",
-                                "a time within a gap of a group's log is restored without complaint",
+                                "a restore to a point in time succeeds although the backup lacks part of a group's log"
+                                        + " before that time",
                                 "group != null && group.isCutOff ?",
                                 "false ?")
                         .foundBy(
@@ -69,10 +75,12 @@ final class BackupMutants {
                 Mutant.runtime(
                                 "host/GroupReconciler",
                                 "RESTORED_GROUP_VOTES_EARLY",
-                                "a restored group opens before its host's storage id is bound",
+                                "a restored group opens before its host has registered its storage id in the catalog,"
+                                        + " so the host could vote, be restored again unnoticed, and forget its"
+                                        + " promises",
                                 "host.catalog().host(host.self()) != null",
                                 "true")
-                        .foundBy(RESTORE + "restored_groups_do_not_open_before_all_hosts_have_met"),
+                        .foundBy(RESTORE + "restored_groups_do_not_open_before_all_hosts_have_connected"),
                 Mutant.runtime(
                                 "host/HostedGroup",
                                 "UNSEEDED_GROUP_OPENS",

@@ -30,6 +30,39 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
             `bin/planted-bugs --record` writes this page, and `PlantedBugsTest` reads it. Do not edit it.
             [Planted bugs](../../../../docs/internals/planted-bugs.md) explains the columns.
 
+            Each row is a deliberate bug that the tests must find. "Caught by" names a test, an exception that was
+            thrown, or one of the simulator's checks, which are described in
+            [What is checked](../../../../docs/internals/simulator.md#what-is-checked).
+
+            ## Terms
+
+            The [glossary](../../../../docs/glossary.md) has the full definitions.
+
+            - A *slot* is a log index, a *ballot* is a term, and *chosen* means committed. The *chosen prefix* is the
+              log up to the commit index.
+            - In an election (*phase 1*), a candidate sends a *prepare*. Each member (*acceptor*) responds with a
+              *promise* to reject lower ballots, which also reports its earlier votes. A *vote* accepts a value for one
+              slot (*phase 2*).
+            - The *journal* is the write-ahead log. Its files are *segments*, which the *manifest* lists. To *trim* the
+              journal is to truncate it after a snapshot.
+            - A *storage id* identifies a node's data directory. A *store* is the database of a *durable state machine*,
+              which keeps its own state on disk.
+            - A *call* is a pending command or read, and the *request budget* limits the number and size of calls. A
+              *watch* is a query that waits for its result to change. A *bookmark* names the last slot that a caller has
+              seen.
+            - A *session* numbers a client's commands and keeps their results, so that a retry is not executed twice.
+              Sessions expire by *log time*, which comes from the leaders' timestamps in the log.
+            - A *feature level* is a number that identifies the features of a version. A membership change is *settled*
+              once the old members are no longer needed. A *witness* is a member that votes but has no state machine.
+            - A *host* runs replicas of many consensus *groups*, which share its journal. The *catalog* is the group
+              that lists all groups and their hosts. A *move* transfers a replica to another host. A *quiescent* group
+              is idle and sends no heartbeats.
+            - On a busy host, groups with a stable leader take a *fast path* (or *short path*) that skips most steps of
+              the event loop. The *proposal window* limits how many of these groups have a slot in flight.
+            - A *range* is a group that stores a span of keys. Its *clock* is the highest timestamp that it has seen. In
+              two-phase commit, a *prepared* transaction locks its keys until one range, the *coordinator*, has decided
+              the outcome. A *view* of the ranges is a snapshot read at one timestamp.
+
             ## Caught
 
             | bug | what it breaks | caught by | with seeds | seeds tried | events | seconds |
@@ -44,11 +77,14 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
             |---|---|---|
             """;
 
-    /** {@return the part of a message that names the check} That part ends before the first colon or digit. */
+    /**
+     * {@return the part of a message that names the check} That part ends before the first colon or number. A digit
+     * within a word, as in the name of a test, does not end it.
+     */
     static String check(String found) {
         String thrown = "dev.multipaxos.core.";
         String message = found.startsWith(thrown) ? found.substring(thrown.length()) : found;
-        return message.split("[:0-9]", 2)[0].strip();
+        return message.split(":|\\b[0-9]", 2)[0].strip();
     }
 
     /** {@return the recorded catches, by bug name} */

@@ -18,8 +18,8 @@ final class CopyMutants {
                 runtime(
                                 "execution/Execution",
                                 "SKIPPED_ANSWERS_COMPARED",
-                                "a member reports a digest of an interval's results although it installed a"
-                                        + " snapshot and so skipped part of the interval",
+                                "a member that skipped some slots by installing a snapshot still reports a digest of"
+                                        + " their results, which the members compare to detect divergence",
                                 "digestAccumulator.skipped();",
                                 "")
                         .foundBy(
@@ -42,15 +42,15 @@ final class CopyMutants {
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "PROGRAMS_MIXED",
-                                "members that run different builds are compared",
+                                "the check for diverged replicas compares members that run different builds",
                                 "value != null && digest.program() == program.id()",
                                 "value != null")
                         .foundBy(ONE_MEMBER + "digests_from_a_different_build_cause_no_stop_and_no_report"),
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "STRANGE_FROM_THE_START",
-                                "a member stops although its results have never matched those of the other"
-                                        + " members",
+                                "a member stops as diverged although it has never matched the others since it started,"
+                                        + " which may only mean that it encodes the same state differently",
                                 "program.isKnown() && agreed.contains(part)",
                                 "program.isKnown()")
                         .foundBy(

@@ -52,40 +52,43 @@ final class CoreMutants {
                 core(
                         "Acceptor",
                         "VOTE_AT_AN_OLDER_BALLOT_COUNTS",
-                        "an acceptor that holds the same value at an older ballot votes for it again"
-                                + " without a new journal record",
+                        "an acceptor votes for the same value again at a higher ballot, but does not write the new"
+                                + " vote to its journal",
                         "            log.accept(slot, promised, message.value());\n            effects.append(",
                         "boolean held = !log.isEmpty(slot) && log.value(slot).equals(message.value());"
                                 + " log.accept(slot, ballot, message.value()); if (!held) effects.append("),
                 core(
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
-                        "an acceptor votes for a slot beyond the end of its ring buffer",
+                        "an acceptor sends a vote for a slot that does not fit into its in-memory log (a ring buffer),"
+                                + " and does not store that vote",
                         "if (slot > log.end()) {",
                         "if (slot > log.end()) { vote(ballot, SlotRanges.of(slot, slot), effects);"),
                 core(
                         "Acceptor",
                         "RING_OFF_BY_ONE",
-                        "an acceptor accepts one slot more than its ring buffer holds, and overwrites"
-                                + " the oldest slot",
+                        "an acceptor accepts one slot more than its in-memory log (a ring buffer) holds, and"
+                                + " overwrites the oldest slot",
                         "if (slot > log.end()) {",
                         "if (slot > log.end() + 1) {"),
                 core(
                         "Acceptor",
                         "PROMISE_SKIPS_FIRST_SLOT",
-                        "the range of slots that a promise reports begins one slot too late",
+                        "a promise omits the acceptor's vote in the first slot after its chosen prefix",
                         "Math.max(coveredFrom, learner.chosenUpTo() + 1)",
                         "Math.max(coveredFrom, learner.chosenUpTo() + 2)"),
                 core(
                         "Acceptor",
                         "PROMISE_CHUNK_SKIPS",
-                        "a promise that is split into chunks omits the first slot after each split",
+                        "when a large promise is split into several messages, the vote in the first slot after each"
+                                + " split is omitted",
                         "                    bytes = 0;\n                }",
                         "                    bytes = 0;\n                    continue;\n                }"),
                 core(
                         "Acceptor",
                         "FIRST_CHUNK_COVERS_ALL",
-                        "the first chunk of a promise claims to cover all later slots",
+                        "when a large promise is split into several messages, the first one claims to cover all slots,"
+                                + " so the candidate can miss the votes in the others",
                         "send(covered, slot - 1, chunk, unknown, more)",
                         "send(covered, Long.MAX_VALUE, chunk, unknown, more)"),
                 core(
@@ -109,7 +112,8 @@ final class CoreMutants {
                 core(
                         "Replay",
                         "VOTES_PROMISE_NOT_REPLAYED",
-                        "a restart recovers the promised ballot from promise records only, and ignores" + " votes",
+                        "a restart recovers the promised ballot from promise records only, although a vote at a higher"
+                                + " ballot also counts as a promise",
                         "promised = promised.max(vote.ballot());",
                         ""),
                 core(
@@ -138,13 +142,14 @@ final class CoreMutants {
                 core(
                         "Proposer",
                         "REPEATED_VOTE_COUNTS_TWICE",
-                        "a duplicate vote is counted as a vote of the next member",
+                        "a leader that receives the same vote twice counts the duplicate as another member's vote",
                         "votes[at(slot)] |= bit;",
                         "votes[at(slot)] |= (votes[at(slot)] & bit) == 0 ? bit : bit << 1;"),
                 core(
                         "Proposer",
                         "VOTES_OF_ANOTHER_SLOT",
-                        "a slot inherits the votes of the previous slot at the same position in the ring buffer",
+                        "a leader reuses an entry of its ring buffer for a new slot without clearing it, so the votes"
+                                + " for the old slot count for the new one",
                         "votes[at(slot)] = 0;",
                         ""),
                 core(
@@ -168,14 +173,15 @@ final class CoreMutants {
                 core(
                         "Recovery",
                         "CLEARED_IS_EMPTY",
-                        "a slot counts as empty if a promise omits its value because the slot is chosen"
-                                + " or no longer in memory",
+                        "a new leader assumes that an acceptor never voted in a slot, although the promise omits the"
+                                + " vote only because the slot is already chosen",
                         "if ((complete & 1L << i) != 0 && chosenUpTo[i] < slot && knows(i, slot)) {",
                         "if ((complete & 1L << i) != 0 && knows(i, slot)) {"),
                 core(
                         "Recovery",
                         "INCOMPLETE_PROMISE_COUNTS",
-                        "a promise counts towards the quorum as soon as its first chunk arrives",
+                        "a promise that is split into several messages counts towards the quorum as soon as one of"
+                                + " them arrives",
                         "if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {",
                         "if (!covered[seat].isEmpty()) {"),
                 core(
@@ -193,8 +199,8 @@ final class CoreMutants {
                 core(
                                 "Proposer",
                                 "HOLE_LEFT",
-                                "a leader does not propose a no-op in an empty slot that precedes a slot"
-                                        + " with votes",
+                                "a new leader does not fill a gap in the log with a no-op, so the slots after the gap"
+                                        + " cannot be executed",
                                 "} else if (mayPropose(slot)) {",
                                 "} else if (entry != null && mayPropose(slot)) {")
                         .foundBy(
@@ -202,8 +208,8 @@ final class CoreMutants {
                 core(
                         "Proposer",
                         "PROPOSED_AGAIN_FROM_A_LATE_PROMISE",
-                        "a leader that has already proposed in a slot proposes a second value, which a late"
-                                + " promise reported",
+                        "a leader proposes a second value in the same slot and ballot, because a late promise reports"
+                                + " that value",
                         "if (log.isChosen(slot) || log.isVotedAt(slot, ballot)) {",
                         "Entry late = merging.entry(slot);\n            if (log.isChosen(slot) || (log.isVotedAt(slot, ballot)\n"
                                 + "                    && (late == null || late.value().equals(log.value(slot))))) {"),
@@ -221,8 +227,8 @@ final class CoreMutants {
                 core(
                         "Learner",
                         "WATERMARK_OF_ANY_BALLOT",
-                        "a notice that slots are chosen is also applied to values that were accepted at"
-                                + " a ballot other than the sender's",
+                        "a follower marks all its values up to the leader's commit index as chosen, even those that it"
+                                + " accepted at another ballot",
                         "if (log.isVotedAt(slot, ballot)) {",
                         "if (!log.isEmpty(slot)) {"),
                 core(
@@ -252,14 +258,14 @@ final class CoreMutants {
                 core(
                         "Compaction",
                         "HOLDS_BEFORE_IT_IS_RECORDED",
-                        "a node reports that it holds a prefix of the log, but does not record that"
-                                + " prefix in its journal",
+                        "a node reports that it has stored the log up to some slot, without first recording in its"
+                                + " journal that those slots are chosen",
                         "            learner.recordChosenUpTo(effects);\n",
                         ""),
                 core(
                         "Compaction",
                         "HOLDS_BEFORE_IT_IS_EXECUTED",
-                        "a node reports that it holds slots that are chosen but not yet executed",
+                        "a node reports that it has stored and executed slots that are chosen but not yet executed",
                         "long executed = learner.executed();",
                         "long executed = learner.chosenUpTo();"),
                 core(
@@ -348,24 +354,25 @@ final class CoreMutants {
                 core(
                                 "Recovery",
                                 "LATE_PROMISES_NOT_MERGED",
-                                "promises that arrive after the election are counted, but their votes are"
-                                        + " not merged",
+                                "a leader counts a promise that arrives after the election, but ignores the votes that"
+                                        + " the promise reports",
                                 "for (Entry entry : message.entries()) {",
                                 "for (Entry entry : message.entries()) {\n"
                                         + "            if (2 * Long.bitCount(complete) > covered.length) {\n                break;\n            }")
-                        .foundBy(
-                                "core.UnknownSlotsTest.a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value"),
+                        .foundBy("core.UnknownSlotsTest"
+                                + ".only_a_chosen_value_or_a_vote_with_no_lower_ballot_makes_up_for_a_lost_vote"),
                 core(
                         "Replica",
                         "NO_STEP_DOWN",
-                        "a leader does not step down when it learns that a value other than its own"
-                                + " proposal was chosen",
+                        "a leader keeps leading after it learns that another value was chosen instead of its proposal,"
+                                + " so its commit index tells followers that the losing proposal is chosen",
                         "campaign.stepDown(effects); // Step down before any further message is sent at that ballot.",
                         ""),
                 core(
                         "ReadBarrier",
                         "READ_BY_ANOTHER_ROUND",
-                        "acknowledgements of an earlier heartbeat round confirm a read",
+                        "a leader confirms its leadership for a read with acknowledgements of an earlier heartbeat"
+                                + " round",
                         "confirm(from, message.readRound(), effects);",
                         "confirm(from, begun, effects);"),
                 core(

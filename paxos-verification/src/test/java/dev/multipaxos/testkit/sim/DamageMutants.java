@@ -16,48 +16,50 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "UNKNOWN_COUNTS_AS_EMPTY",
-                                "an acceptor that has lost its vote in a slot is counted as if it had never"
-                                        + " voted there",
+                                "an acceptor reports that corruption destroyed its vote in a slot, and the new leader"
+                                        + " treats this as if the acceptor had never voted there",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return true;")
-                        .foundBy(
-                                "core.UnknownSlotsTest.a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns"),
+                        .foundBy("core.UnknownSlotsTest"
+                                + ".a_lost_vote_blocks_proposals_and_reads_until_the_other_voter_is_back"),
                 core(
                                 "Recovery",
                                 "UNKNOWN_BESIDE_ANY_VOTE",
-                                "an acceptor that has lost its vote in a slot is counted if any other vote"
-                                        + " is known, however low its ballot",
+                                "an acceptor has lost its vote in a slot, and the new leader relies on another"
+                                        + " acceptor's vote instead, although the lost vote may have had a higher"
+                                        + " ballot",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return entry != null;")
-                        .foundBy(
-                                "core.UnknownSlotsTest.a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value"),
+                        .foundBy("core.UnknownSlotsTest"
+                                + ".only_a_chosen_value_or_a_vote_with_no_lower_ballot_makes_up_for_a_lost_vote"),
                 core(
                                 "Recovery",
                                 "READ_PAST_THE_UNKNOWN",
-                                "a leader treats the slots that an acceptor has lost as empty",
+                                "a new leader assumes that the log ends before the slots in which an acceptor has lost"
+                                        + " its votes, although values may have been chosen there",
                                 "top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.",
                                 "")
-                        .foundBy(
-                                "core.UnknownSlotsTest.a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns"),
+                        .foundBy("core.UnknownSlotsTest"
+                                + ".a_lost_vote_blocks_proposals_and_reads_until_the_other_voter_is_back"),
                 core(
                                 "Acceptor",
                                 "UNKNOWN_NOT_SAID",
-                                "a promise omits the slots that the acceptor has lost",
+                                "a promise does not report the slots in which the acceptor has lost its votes",
                                 "for (Unknown lost : unknown.ranges()) {",
                                 "unknown = UnknownSlots.NONE;\n        for (Unknown lost : unknown.ranges()) {")
-                        .foundBy(
-                                "core.UnknownSlotsTest.a_promise_reports_lost_slots_as_unknown_and_no_chunk_covers_them"),
+                        .foundBy("core.UnknownSlotsTest.a_promise_reports_lost_slots_as_unknown_rather_than_empty"),
                 core(
                                 "Replay",
                                 "OLDER_VOTE_INSTEAD_OF_THE_LOST",
-                                "when a vote is lost, replay treats the preceding vote as the latest one",
+                                "when the latest vote in a slot is lost to corruption, a restart recovers an older"
+                                        + " vote as if it were the latest",
                                 "touched.values().removeIf(entry -> !entry.chosen());",
                                 "")
                         .foundBy("core.ReplayTest.an_older_vote_does_not_replace_a_lost_vote"),
                 core(
                                 "Replay",
                                 "PROMISE_OF_DAMAGE_FORGOTTEN",
-                                "replay forgets a promise whose record was lost",
+                                "a restart forgets a promise whose journal record is corrupt",
                                 "promised = promised.max(promisedAfter);",
                                 "")
                         .foundBy(
@@ -70,8 +72,8 @@ final class DamageMutants {
                 core(
                                 "Campaign",
                                 "LEADS_WHILE_REBUILDING",
-                                "a node that has lost chosen values becomes the leader, and the values are"
-                                        + " never fetched",
+                                "a node whose disk has lost chosen values becomes the leader and skips their slots in"
+                                        + " phase 1, so the values are never recovered",
                                 "                && !learner.isRebuilding()\n",
                                 "")
                         .foundBy(
@@ -79,8 +81,8 @@ final class DamageMutants {
                 core(
                                 "Compaction",
                                 "HOLDS_WHILE_REBUILDING",
-                                "a rebuilding node reports that it holds slots that it has executed again"
-                                        + " but not stored",
+                                "a node whose disk has lost slots reports them as stored once it has fetched and"
+                                        + " executed them again, although they are not back on its disk",
                                 "return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);",
                                 "return prefix;")
                         .foundBy(
@@ -88,14 +90,16 @@ final class DamageMutants {
                 runtime(
                                 "journal/LogReader",
                                 "OLDER_VOTE_SERVED_AS_CHOSEN",
-                                "an older vote is served as chosen for a slot whose later records were lost",
+                                "when the latest records of a slot are corrupt, a node sends an older vote to a"
+                                        + " lagging peer as the chosen value",
                                 "lost.containsAll(slot, slot) ? null : values.get(slot)",
                                 "values.get(slot)")
                         .foundBy("runtime.journal.LogReaderTest.slots_in_a_corrupt_range_are_not_served"),
                 runtime(
                                 "journal/LogReader",
                                 "VOTE_SERVED_BELOW_AN_INSTALL",
-                                "a vote for a slot that an installed snapshot covers is served as chosen",
+                                "a node sends its own old vote to a lagging peer as the chosen value, although an"
+                                        + " installed snapshot has superseded that vote",
                                 "wanted.fromSlot() <= silentUpTo",
                                 "wanted.fromSlot() < 0")
                         .foundBy(
@@ -122,7 +126,8 @@ final class DamageMutants {
                 runtime(
                                 "calls/PendingProposals",
                                 "REFUSED_THOUGH_IT_LEFT",
-                                "a request that has already been sent fails as if it had never been" + " submitted",
+                                "when the disk is full, a call is reported as not executed although its command has"
+                                        + " already been sent",
                                 "call.submissions() == 0 && session.take(",
                                 "session.take(")
                         .foundBy(

@@ -59,7 +59,7 @@ final class EnduranceMutants {
                 storage(
                                 "journal/Batch",
                                 "RECORD_BEHIND_THE_CHUNK",
-                                "a record is written into a chunk that is up to eight bytes too small",
+                                "a journal record is written into a buffer that is up to eight bytes too small for it",
                                 ".remaining() >= length)",
                                 ".remaining() >= length - 8)")
                         .foundBy(
@@ -67,14 +67,16 @@ final class EnduranceMutants {
                 core(
                                 "Compaction",
                                 "REBUILDING_TAKES_VOTES",
-                                "a rebuilding member keeps accepting values beyond its memory limit",
+                                "a member that is fetching the slots that its disk has lost keeps accepting new values"
+                                        + " beyond its memory limit",
                                 "learner.executed() != log.base()",
                                 "learner.executed() > log.base()")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),
                 core(
                                 "CatchUp",
                                 "REBUILDING_FETCHES_ALL",
-                                "a rebuilding member fetches all later slots, regardless of its memory" + " limit",
+                                "a member that is fetching the slots that its disk has lost also fetches all later"
+                                        + " slots, regardless of its memory limit",
                                 " && !(piles && log.bytes() > parameters.retainedBytesMax())",
                                 "")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),

@@ -55,7 +55,8 @@ final class EventMutants {
                 runtime(
                                 "execution/LogEvents",
                                 "EVENTS_BEFORE_ALL_KNOW_THEM",
-                                "a member delivers events to its state machine before all members support" + " them",
+                                "a member delivers timer and session events to its state machine before all members"
+                                        + " support such events",
                                 "used && levels.now().covers(FeatureLevels.EVENTS)",
                                 "used")
                         .foundBy(
@@ -66,7 +67,7 @@ final class EventMutants {
                                 "timers do not fire until a command is proposed",
                                 "return timer <= now()",
                                 "return timer < 0")
-                        .foundBy(
-                                "runtime.loop.LogClockTest.a_timer_is_not_due_again_until_one_second_after_a_batch_was_proposed_for_the_timer"));
+                        .foundBy("runtime.loop.LogClockTest"
+                                + ".a_due_timer_triggers_a_batch_and_is_retried_after_one_second"));
     }
 }

@@ -18,15 +18,15 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StoreCheck",
                                 "STORE_OF_OTHER_DIRECTORY",
-                                "a store is accepted merely because its cluster id matches",
+                                "a node starts with a store that belongs to another data directory of the same cluster",
                                 "binding.storageId() != storageId || ",
                                 "")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
                 runtime(
                                 "startup/StoreCheck",
                                 "UNBOUND_STORE_JOINS",
-                                "a store that is not bound to a cluster is accepted although the data directory"
-                                        + " is empty",
+                                "a node with an empty data directory starts with a store that has data of unknown"
+                                        + " origin",
                                 "kind == Kind.UNBOUND && !hasLog && !mayBootstrap",
                                 "kind == Kind.UNBOUND && !hasLog && mayBootstrap")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
@@ -40,14 +40,16 @@ final class ForeignStateMutants {
                 runtime(
                                 "execution/CapturedState",
                                 "INSTANCE_NOT_IN_SNAPSHOT",
-                                "a snapshot does not record the instance id",
+                                "a snapshot omits the instance id, the random number that distinguishes clusters with"
+                                        + " the same bootstrap configuration",
                                 "members, instanceId, metadata)",
                                 "members, 0, metadata)")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
                 runtime(
                                 "startup/StateSources",
                                 "PROGRESS_OF_NON_MEMBER",
-                                "the progress that a joining node claims is trusted",
+                                "a member believes a joining node that claims that more slots are chosen, although"
+                                        + " that node may come from another cluster",
                                 "claimedProgress(message) <= replica.knownUpTo()",
                                 "claimedProgress(message) >= 0")
                         .foundBy(
@@ -55,7 +57,7 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StateSources",
                                 "LOG_OF_NON_MEMBER",
-                                "log entries from a joining node are accepted",
+                                "a member accepts log entries from a joining node, which may come from another cluster",
                                 "!(message instanceof Message.CatchUpReply) && ",
                                 "")
                         .foundBy(
@@ -63,7 +65,7 @@ final class ForeignStateMutants {
                 runtime(
                                 "group/PeerMessageDispatcher",
                                 "SNAPSHOT_OF_NON_MEMBER",
-                                "the snapshot that a joining node offers is fetched",
+                                "a member fetches a snapshot from a joining node, which may come from another cluster",
                                 "!sources.isTrusted(from)",
                                 "from == self")
                         .foundBy(
@@ -71,8 +73,9 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StorageRecovery",
                                 "RESTART_POINT_RENEWED",
-                                "every start sets a new restart point, so that failed starts make a stale"
-                                        + " data directory look current",
+                                "a node reports the start count and journal position of its latest start, not of its"
+                                        + " first start since it last reached a peer, so a stale data directory looks"
+                                        + " current to peers after enough failed starts",
                                 "if (kept != null) {",
                                 "if (kept != null && token == 0) {")
                         .foundBy(
@@ -80,7 +83,8 @@ final class ForeignStateMutants {
                 runtime(
                                 "group/PeerMessageDispatcher",
                                 "JOINER_REPLAYS_FIRST_SLOT",
-                                "a joining node replays the log into an empty store, and misses the data from before slot 1",
+                                "a joining node replays the log from slot 1 instead of fetching a snapshot, and so"
+                                        + " misses the data that the store had before the log began",
                                 "request.fromSlot() == 1",
                                 "request.fromSlot() == 0")
                         .foundBy(

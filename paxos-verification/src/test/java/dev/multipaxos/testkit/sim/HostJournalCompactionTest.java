@@ -86,7 +86,7 @@ class HostJournalCompactionTest {
 
     /** A corrupt snapshot is repaired by taking a new snapshot, possibly at the same slot. */
     @Test
-    void a_large_snapshot_can_be_taken_twice_at_one_slot_which_a_repair_requires() throws IOException {
+    void a_large_snapshot_can_be_taken_twice_at_the_same_slot() throws IOException {
         try (FileStorage files = FileStorage.on(new SimulatedDisk("disk"), Runnable::run, world.random::nextLong)
                 .withSegmentBytes(world.segmentBytes)) {
             SharedJournal journal = new SharedJournal(files, 1 << 20, new Throttle(1 << 20, 0), () -> {});

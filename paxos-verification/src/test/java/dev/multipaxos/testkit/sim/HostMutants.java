@@ -24,14 +24,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/catalog/Catalog",
                                 "GROUP_ID_USED_TWICE",
-                                "a snapshot of the catalog forgets the ids of removed groups",
+                                "a catalog that is restored from a snapshot forgets which group ids it has assigned,"
+                                        + " and reuses the id of a removed group",
                                 "lastNumber = state.lastNumber();",
                                 "")
                         .foundBy(CATALOG + "the_id_of_a_removed_group_is_not_reused_after_a_snapshot_is_restored"),
                 Mutant.wire(
                                 "catalog/GroupEntry",
                                 "REMOVED_STILL_SERVES",
-                                "the name of a removed group is released while a quorum of the group still" + " runs",
+                                "the name of a removed group becomes available for reuse while a quorum of that group"
+                                        + " still runs",
                                 "2 * left.size() > change.smallest()",
                                 "2 * left.size() > change.smallest() + 2")
                         .foundBy(CATALOG
@@ -39,21 +41,23 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/catalog/CatalogMachine",
                                 "EARLIER_MOVE_ENDS_A_LATER",
-                                "the completion of an earlier move also completes the latest move",
+                                "a report that an earlier move of a group is complete also marks the current move as"
+                                        + " complete",
                                 "group.change().number() == report.number()",
                                 "true")
                         .foundBy(CATALOG + "reporting_an_earlier_move_as_complete_does_not_complete_a_later_move"),
                 Mutant.runtime(
                                 "host/GroupReconciler",
                                 "BEGUN_BY_A_LAGGING_CATALOG",
-                                "an empty replica is bootstrapped before the host's catalog is up to date",
+                                "a host whose copy of the catalog is outdated recreates a replica that it had deleted,"
+                                        + " and the replica has forgotten its promises",
                                 "isCurrent && !unfounded.isEmpty()",
                                 "!unfounded.isEmpty()")
                         .foundBy(CATALOG + "a_deleted_replica_does_not_reopen_when_the_catalog_lags_after_a_crash"),
                 Mutant.runtime(
                                 "host/journal/StorageJob",
                                 "LEFT_GROUP_COMES_BACK",
-                                "a restart opens the remaining records of a deleted replica",
+                                "a restart revives a deleted replica from the records that remain in the journal",
                                 "GroupTrim.GONE",
                                 "0")
                         .foundBy(CATALOG + "a_deleted_replica_does_not_reopen_when_the_catalog_lags_after_a_crash"),
@@ -83,7 +87,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/ReplicaMover",
                                 "MOVED_TOO_EARLY",
-                                "the old replica is deleted before the membership has changed",
+                                "a move deletes the old replica before the group's membership has changed",
                                 "lastChange(register) ==",
                                 "lastChange(register) <=")
                         .foundBy(CATALOG + "a_retired_host_keeps_its_replica_until_the_new_replica_has_taken_over"),
@@ -97,15 +101,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "membership/MemberChanges",
                                 "JOIN_WAITS_FOR_THE_DEAD",
-                                "no member can be added until the leader has had contact with every initial"
-                                        + " member",
+                                "no host can join until the catalog's leader has had contact with every initial host,"
+                                        + " so a dead initial host cannot be replaced",
                                 "parts.announcedStorage().applyAsLong(node)",
                                 "0")
                         .foundBy(CATALOG + "a_dead_initial_host_can_be_replaced_after_all_other_hosts_have_restarted"),
                 Mutant.runtime(
                                 "host/HostCalls",
                                 "LAGGING_CATALOG_SAYS_NO",
-                                "a call is rejected because the local catalog does not list its group yet",
+                                "a call to a recreated group is rejected, because the host's outdated copy of the"
+                                        + " catalog shows only that the earlier group was removed",
                                 "waited && isPlacedHere(type, name)",
                                 "waited")
                         .foundBy(CATALOG
@@ -113,15 +118,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "snapshot/SnapshotReceiver",
                                 "CATALOG_FETCHED_LATE",
-                                "a host waits a second before it fetches a small catalog",
+                                "a lagging host waits a second before it fetches a snapshot of the catalog, even if"
+                                        + " the snapshot is small",
                                 "group == BootstrapConfig.CATALOG",
                                 "false")
                         .foundBy(CATALOG + "a_host_that_was_offline_fetches_a_small_catalog_snapshot_without_delay"),
                 Mutant.wire(
                                 "catalog/GroupEntry",
                                 "REMOVAL_COUNTS_A_HOST_TWICE",
-                                "a dead host with two replicas of a group is counted twice and blocks the"
-                                        + " removal of the group",
+                                "a host that died while replacing its replica counts as two replicas, so a removed"
+                                        + " group still seems to have a quorum and its removal never completes",
                                 ".distinct().toList()",
                                 ".toList()")
                         .foundBy(
@@ -155,7 +161,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Quiescence",
                                 "ONE_DEAF_HOST_DEPOSES",
-                                "a member campaigns although the other members can reach the leader",
+                                "a member that cannot hear the leader campaigns although the other members can still"
+                                        + " reach the leader",
                                 ".contains(without)",
                                 ".contains(-1)")
                         .foundBy(
@@ -164,14 +171,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Quiescence",
                                 "LEADER_RESTS_WITHOUT_QUORUM",
-                                "a leader stays quiescent although it cannot reach a quorum",
+                                "a quiescent leader that can no longer reach a quorum is not woken, so it never steps"
+                                        + " down",
                                 "&& hasQuorum(0)",
                                 "")
                         .foundBy(REST + "a_leader_that_receives_no_frames_steps_down_and_is_replaced_without_a_call"),
                 Mutant.runtime(
                                 "host/LeaderAnnouncements",
                                 "LOST_CLAIM_NOT_REPEATED",
-                                "lost leader announcements are not sent again",
+                                "a host does not resend a lost announcement of the groups that it leads and their"
+                                        + " commit indexes",
                                 "heard.lacksClaims()",
                                 "false")
                         .foundBy(
@@ -180,7 +189,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Quiescence",
                                 "WOKEN_LEADER_TELLS_ONE",
-                                "a leader becomes quiescent again without announcing the newly chosen slots",
+                                "a leader becomes quiescent without telling its followers about the newly chosen slots",
                                 "claimed.chosenUpTo() < replica.chosenUpTo()",
                                 "false")
                         .foundBy(
@@ -189,7 +198,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Quiescence",
                                 "CLAIM_NOT_WITHDRAWN",
-                                "the announcement of a stopped leader is not withdrawn",
+                                "when a leading replica stops, its host does not tell the other hosts, so they still"
+                                        + " regard it as the leader",
                                 "sendToAll(new Claim(entry.id(), Ballot.ZERO, 0));",
                                 "")
                         .foundBy(
@@ -198,7 +208,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Peers",
                                 "LATE_HOST_GETS_NO_TIME",
-                                "the timeout for a host that is often late does not grow",
+                                "the timeout after which a host counts as unreachable does not grow when heartbeats"
+                                        + " are often late",
                                 "electionTicks + timeoutGrowth / REMEMBERED",
                                 "electionTicks")
                         .foundBy(REST + "a_host_that_often_stalls_gets_a_longer_timeout"),
@@ -212,15 +223,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/GroupEnvironment",
                                 "HOLDING_SESSION_LAPSES",
-                                "an idle session is not renewed although the state machine tracks the end"
-                                        + " of sessions",
+                                "a host lets its idle session expire, although the state machine reacts to the end of"
+                                        + " a session",
                                 "LogEvents.handlesSessionEnd(config.stateMachine())",
                                 "false")
                         .foundBy(REST + "a_host_renews_a_session_that_the_state_machine_tracks_until_the_host_dies"),
                 Mutant.runtime(
                                 "host/GroupEnvironment",
                                 "IDLE_SESSION_RENEWED",
-                                "every idle session is renewed, which keeps its group awake",
+                                "a host renews every idle session, which keeps the session's group from becoming"
+                                        + " quiescent",
                                 "LogEvents.handlesSessionEnd(config.stateMachine())",
                                 "true")
                         .foundBy(REST
@@ -228,15 +240,16 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/LeaderBalancer",
                                 "LEADERS_GO_BACK_AND_FORTH",
-                                "leadership is transferred to a host that then has a higher load than the"
-                                        + " previous leader's host",
+                                "load balancing transfers leadership even if the new host ends up busier than the old"
+                                        + " one, so leadership moves back and forth",
                                 "other < MARGIN * load && other + weight <= load - weight",
                                 "other < MARGIN * load")
                         .foundBy(REST + "leaders_are_rebalanced_after_a_rolling_restart_and_then_do_not_change"),
                 Mutant.runtime(
                                 "host/LeaderBalancer",
                                 "HANDED_TO_AN_UNSTEADY_HOST",
-                                "leadership is transferred to a host immediately after it returns",
+                                "leadership is transferred to a host that has just come back, before the host has"
+                                        + " proved stable",
                                 "STEADY_ELECTIONS = 8",
                                 "STEADY_ELECTIONS = 0")
                         .foundBy(REST + "a_preferred_host_regains_leadership_once_it_has_been_stable"));
@@ -277,7 +290,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/workers/WorkerPool",
                                 "APPLIED_BY_TWO_THREADS",
-                                "a task is queued again while a thread is running it",
+                                "a group's task is queued again while a thread is running it, so two threads can enter"
+                                        + " one state machine",
                                 "int served = runRequests.get();",
                                 "int served = 0; runRequests.set(0);")
                         .foundBy(SHARING
@@ -289,7 +303,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/HostLoop",
                                 "BRIEF_FULL_DISK_IS_PERMANENT",
-                                "a group that has seen a full disk between two heartbeats never learns that there is space again",
+                                "when the disk is full so briefly that a group notices but its host does not, the"
+                                        + " group never learns that there is space again",
                                 "isSpaceLevelDisputed |= seen != spaceLevel;",
                                 "")
                         .foundBy(
@@ -304,43 +319,47 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/SharedJournal",
                                 "TICKET_OF_ANOTHER_GROUP",
-                                "a vote counts as durable because of another group's fsync, although it was"
-                                        + " appended after that fsync",
+                                "one group's records trigger no fsync of the shared journal, so its votes count as"
+                                        + " durable although they were appended after the last fsync",
                                 "unsynced = true;",
                                 "unsynced |= number != 2;")
                         .foundBy(SWEEP + "each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts"),
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "SWEEP_FORGETS_THE_PROMISE",
-                                "journal compaction does not append the promise again",
+                                "journal compaction loses a group's promise, because it does not copy the promise out"
+                                        + " of the old segments",
                                 "write(new Record.Promised(promised))",
                                 "0")
                         .foundBy(SWEEP + "a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise"),
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "SWEEP_FORGETS_THE_STATE",
-                                "journal compaction does not append a small snapshot again",
+                                "journal compaction loses a small snapshot that is stored in the journal, because it"
+                                        + " does not copy the snapshot out of the old segments",
                                 "snapshots.restate()",
                                 "0")
                         .foundBy(SWEEP + "a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise"),
                 Mutant.runtime(
                                 "host/journal/GroupSnapshots",
                                 "STATE_BEFORE_ITS_SLOT",
-                                "a small snapshot is stored with a slot that is one too high",
+                                "a small snapshot that is stored in the journal is labelled with a slot that is one"
+                                        + " too high",
                                 "new StateRecord(slot,",
                                 "new StateRecord(slot + 1,")
                         .foundBy(SWEEP + "a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise"),
                 Mutant.runtime(
                                 "host/journal/SharedJournal",
                                 "RESTATED_BEFORE_IT_IS_DURABLE",
-                                "a small snapshot is treated as durable before its fsync",
+                                "a small snapshot that is stored in the journal is treated as durable before its fsync",
                                 "later(() -> awaiting.add(then));",
                                 "then.run();")
                         .foundBy(SWEEP + "a_small_snapshot_completes_only_when_it_is_durable"),
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "STOPPED_GROUP_HOLDS_THE_JOURNAL",
-                                "journal compaction never copies a log that no snapshot covers",
+                                "journal compaction never copies a group's log out of the old segments, so a group"
+                                        + " that takes no snapshot keeps them from being deleted",
                                 "return holds ? top : 0;",
                                 "return 0;")
                         .foundBy(SWEEP + "a_stopped_group_does_not_block_compaction_and_keeps_its_log"),
@@ -350,18 +369,19 @@ final class HostMutants {
                                 "a second snapshot file for the same slot is discarded before it is" + " committed",
                                 "prove(reader);",
                                 "prove(reader); reader.close();")
-                        .foundBy(SWEEP + "a_large_snapshot_can_be_taken_twice_at_one_slot_which_a_repair_requires"),
+                        .foundBy(SWEEP + "a_large_snapshot_can_be_taken_twice_at_the_same_slot"),
                 Mutant.runtime(
                                 "host/journal/LogCopy",
                                 "COPY_LACKS_A_SLOT",
-                                "the copy of a log leaves out its last slot",
+                                "when journal compaction copies a group's log, it omits the last slot",
                                 "readTo, true)",
                                 "readTo, false)")
                         .foundBy(SWEEP + "a_stopped_group_does_not_block_compaction_and_keeps_its_log"),
                 Mutant.runtime(
                                 "host/HostedType",
                                 "GROUP_SNAPSHOT_NOT_TRIED",
-                                "the snapshots of a group type are never verified by a test restore",
+                                "a host never tests whether a group's snapshot can be restored before the snapshot"
+                                        + " replaces the log",
                                 "int VERIFIED_SNAPSHOTS = 16",
                                 "int VERIFIED_SNAPSHOTS = 0")
                         .foundBy(SWEEP + "a_snapshot_that_cannot_be_restored_does_not_replace_the_log"),
@@ -383,7 +403,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "MARK_BEFORE_ITS_VOTES",
-                                "replay delivers the record of a chosen prefix before the votes that it" + " covers",
+                                "at startup, a group reads the record that marks slots as chosen before it has read"
+                                        + " the votes for those slots",
                                 "Math.min(readTo, chosenUpTo)",
                                 "chosenUpTo")
                         .foundBy(SWEEP + "logs_that_exceed_the_replay_memory_limit_are_read_a_second_time"));

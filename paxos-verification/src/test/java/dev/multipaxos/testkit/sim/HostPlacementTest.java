@@ -280,7 +280,7 @@ class HostPlacementTest {
     }
 
     @Test
-    void a_witness_keeps_its_journal_short_and_leads_nothing() {
+    void a_witness_keeps_its_journal_short_and_never_leads() {
         world.witnesses.add(1);
         world.bootstrap(3);
         List<String> names = world.createMany(6);

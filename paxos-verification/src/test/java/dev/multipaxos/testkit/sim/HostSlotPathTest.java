@@ -257,7 +257,7 @@ class HostSlotPathTest {
 
     /** The test alters the member ids and the storage id (which identifies a disk) that accompany a real vote. */
     @Test
-    void a_vote_counts_only_if_it_comes_from_the_placement_and_storage_of_its_sender() {
+    void a_vote_with_a_wrong_member_id_or_storage_id_does_not_count() {
         BusyGroups load = saturate();
         int probe = id(PROBE);
         List<Envelope> envelopes = new ArrayList<>();

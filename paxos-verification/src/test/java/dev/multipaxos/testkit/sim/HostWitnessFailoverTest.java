@@ -52,7 +52,7 @@ class HostWitnessFailoverTest {
 
     /** The lagging host has missed the move of a replica to the witness, and the leader is then killed. */
     @Test
-    void a_lagging_host_learns_from_the_witness_that_the_witness_has_become_a_member() {
+    void a_host_that_missed_the_addition_of_a_witness_can_still_become_leader() {
         SteppedHosts world = new SteppedHosts(1);
         world.witnesses.add(WITNESS);
         world.bootstrap(4);

@@ -22,8 +22,7 @@ final class LeakMutants {
                 runtime(
                         "calls/Batcher",
                         "BATCHED_BYTES_NOT_GIVEN_BACK",
-                        "a command from another node or a client leaks one byte of the request budget when"
-                                + " it is proposed",
+                        "proposing a command from a client or another node leaks one byte of the request budget",
                         "requestBudget.leave(chunk.count(), chunk.bytes());\n" + "            origin.proposed",
                         "requestBudget.leave(chunk.count(), chunk.bytes() - 1);\n" + "            origin.proposed"),
                 runtime(
@@ -88,13 +87,13 @@ final class LeakMutants {
                 runtime(
                         "calls/Batcher",
                         "WAITING_BYTES_CREEP",
-                        "when commands enter a batch, the count of waiting bytes stays one byte too high",
+                        "when queued commands move into a batch, the count of queued bytes stays one byte too high",
                         "waitingBytes -= next.bytes();",
                         "waitingBytes -= next.bytes() - 1;"),
                 runtime(
                         "calls/ForwardedProposals",
                         "FORWARDED_BYTES_CREEP",
-                        "a forwarded call releases one byte less than it acquired",
+                        "when a forwarded call ends, the count of forwarded bytes stays one byte too high",
                         "bytes -= gone ? call.payload().length() : 0;",
                         "bytes -= gone ? call.payload().length() - 1 : 0;"),
                 runtime(
@@ -106,7 +105,7 @@ final class LeakMutants {
                 runtime(
                         "execution/Applier",
                         "APPLY_BACKLOG_CREEPS",
-                        "an executed slot releases less of the apply backlog than it acquired",
+                        "when a slot is executed, the count of bytes that await execution stays too high",
                         "-(value.bytes() + SLOT_OVERHEAD_BYTES)",
                         "-value.bytes()"),
                 runtime(
@@ -118,7 +117,8 @@ final class LeakMutants {
                 runtime(
                         "calls/Forwarder",
                         "FORWARD_STAYS_FULL",
-                        "bytes that were already forwarded to the leader still count towards the next frame",
+                        "a follower does not reset its byte count after it forwards commands to the leader, so each"
+                                + " later message seems full too early",
                         "calls.clear();\n        bytes = 0;",
                         "calls.clear();"),
                 runtime(
@@ -130,14 +130,14 @@ final class LeakMutants {
                 core(
                         "Proposer",
                         "BYTES_IN_FLIGHT_CREEP",
-                        "a chosen slot releases one byte less than it acquired",
+                        "when a slot is chosen, the leader's count of bytes in flight stays one byte too high",
                         "bytesInFlight -= log.value(slot).bytes();",
                         "bytesInFlight -= log.value(slot).bytes() - 1;"),
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "RECEIVER_NEVER_GIVEN_UP",
-                                "a completed snapshot transfer never times out, so it prevents log"
-                                        + " truncation permanently",
+                                "after sending a snapshot, a node keeps the following slots for the receiver forever,"
+                                        + " even if the receiver falls silent, so it can never truncate them",
                                 silent,
                                 silent + " && !sending.over")
                         .foundBy(

@@ -18,7 +18,8 @@ final class LeaseMutants {
                 core(
                         "Lease",
                         "LEASE_COUNTED_FROM_RECEIPT",
-                        "a leader measures a lease from the receipt of the grant instead of from its" + " request",
+                        "a leader counts its lease from when the grant arrived instead of from when it sent the"
+                                + " request, so it uses the lease for too long",
                         "askedAt.raise(members.seatOf(from), askedNanos);",
                         "askedAt.raise(members.seatOf(from), now);"),
                 core(
@@ -31,8 +32,8 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "LEASE_OF_THE_LATEST",
-                                "a leader measures a lease from the latest grant instead of from the oldest"
-                                        + " grant that it needs",
+                                "a leader whose lease needs grants from several members uses it until the newest of"
+                                        + " those grants expires, instead of the oldest",
                                 "oldest = askedAt.of(latest);",
                                 "")
                         .foundBy(
@@ -71,13 +72,14 @@ final class LeaseMutants {
                                 "journal truncation loses the record that leases were granted",
                                 "notes.add(new LeaseLimit(leaseNanosMax));",
                                 "")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
-                                "the journal records a shorter lease duration before the longer leases have"
-                                        + " expired",
+                                "after the lease duration is reduced, a node records the new duration while longer"
+                                        + " leases still run, so after a restart it would not wait long enough for"
+                                        + " them",
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
@@ -85,8 +87,8 @@ final class LeaseMutants {
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
-                                "a restarted member waits for the configured lease duration instead of the"
-                                        + " one in its journal",
+                                "a restarted member waits out its earlier leases for the currently configured"
+                                        + " duration, although its journal records a longer one",
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
@@ -103,8 +105,8 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "LATE_QUESTION_AGES_A_GRANT",
-                                "a late heartbeat moves a grant back to an earlier ballot, whose lease may"
-                                        + " then be released",
+                                "a delayed heartbeat makes a member link its lease to the leader's earlier ballot, so"
+                                        + " a stale leadership transfer from that ballot can end the lease early",
                                 "leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;",
                                 "leader;")
                         .foundBy(

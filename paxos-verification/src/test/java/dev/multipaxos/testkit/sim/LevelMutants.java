@@ -31,22 +31,22 @@ final class LevelMutants {
                 runtime(
                         "execution/ClusterFeatureLevels",
                         "VERSION_OF_ITS_OWN",
-                        "a command is executed at the member's own version instead of the version agreed in"
-                                + " the log",
+                        "a member executes a command with its own application version instead of the version that the"
+                                + " members agreed on in the log",
                         "        return agreed;\n",
                         "        return own;\n"),
                 runtime(
                                 "execution/ClusterFeatureLevels",
                                 "LEVELS_FALL",
-                                "when two leaders raise the feature levels, the later levels win even if"
-                                        + " they are lower",
+                                "when two leaders each propose new feature levels, the later proposal wins even if it"
+                                        + " lowers the levels",
                                 "agreed = agreed.raisedTo(levels);",
                                 "agreed = levels;")
                         .foundBy("runtime.execution.ClusterFeatureLevelsTest.feature_levels_never_decrease"),
                 runtime(
                                 "peer/Handshake",
                                 "WHO_CANNOT_READ_IS_LET_IN",
-                                "a member is admitted although it does not support the feature levels of" + " the log",
+                                "a member is admitted although it does not support the cluster's feature levels",
                                 "return member.levels().covers(required)",
                                 "return member.levels().level() >= 0")
                         .foundBy(

@@ -20,8 +20,8 @@ final class MemberMutants {
                 core(
                                 "Proposer",
                                 "WINDOW_OFF_BY_ONE",
-                                "a leader proposes in one slot more than α allows, although it does not"
-                                        + " know that slot's configuration yet",
+                                "a leader proposes one slot beyond its pipeline limit (α), where it cannot know the"
+                                        + " configuration yet",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha()",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha() + 1")
                         .foundBy(
@@ -47,7 +47,7 @@ final class MemberMutants {
                                 "a leader does not send prepares to the members of a future configuration",
                                 "long silent = audience() & ~merging.complete();",
                                 "long silent = members.of(learner.chosenUpTo() + 1).seats() & ~merging.complete();")
-                        .foundBy("core.ReconfigurationTest.a_dead_member_is_replaced_without_traffic"),
+                        .foundBy("core.ReconfigurationTest.a_dead_member_is_replaced_while_no_commands_are_proposed"),
                 core(
                                 "Proposer",
                                 "NEW_CONFIGURATION_NOT_AWAITED",
@@ -60,7 +60,8 @@ final class MemberMutants {
                 core(
                                 "VoterSet",
                                 "HALF_A_ZONE_VOTES",
-                                "half of a zone's members are enough for the zone's vote",
+                                "when quorums count zones, a zone counts as having voted with only half of its members"
+                                        + " instead of a majority",
                                 "2 * Long.bitCount(votes & zone) > Long.bitCount(zone)",
                                 "2 * Long.bitCount(votes & zone) >= Long.bitCount(zone)")
                         .foundBy("core.ZonesTest.phase_1_and_phase_2_quorums_intersect_in_every_small_cluster"),
@@ -88,7 +89,8 @@ final class MemberMutants {
                 core(
                                 "Campaign",
                                 "LEARNER_KEEPS_SILENT",
-                                "a non-member does not ask for the leader, so no election starts",
+                                "a removed node sends no pre-vote requests, so its replacement never learns that it"
+                                        + " has become a member, and no leader is elected",
                                 "if (election.mayLead() && (",
                                 "if (election.mayLead() && members.decides(learner.chosenUpTo() + 1) && (")
                         .foundBy(
@@ -109,8 +111,8 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "TWIN_REMEMBERED",
-                                "a node's promises and votes count for another node with the same node id but a"
-                                        + " different storage id",
+                                "when two processes have used the same node id with different data directories, the"
+                                        + " promises and votes of one count for the other",
                                 "forget.accept(seat);",
                                 "")
                         .foundBy(
@@ -153,8 +155,8 @@ final class MemberMutants {
                 core(
                                 "Compaction",
                                 "HOLDS_FALLS_SILENT",
-                                "members do not report to a new leader which slots they hold, because all of"
-                                        + " those slots were removed from memory",
+                                "idle members stop reporting how much of the log they have stored, although a new"
+                                        + " leader needs these reports to complete a membership change",
                                 "&& executed <= holdsOf(self)\n                && members.register().isSettled()) {",
                                 "&& executed <= holdsOf(self)) {")
                         .foundBy(
@@ -162,7 +164,8 @@ final class MemberMutants {
                 core(
                                 "Reconfiguration",
                                 "REMOVED_BEFORE_IT_IS_HELD",
-                                "the old members are declared no longer needed before the new members hold the log",
+                                "the old members are declared no longer needed before the new members have stored the"
+                                        + " log",
                                 "boolean held = members.latest().isPhase2Quorum(compaction.holding(last));",
                                 "boolean held = true;")
                         .foundBy(
@@ -183,8 +186,8 @@ final class MemberMutants {
                 core(
                                 "Lease",
                                 "ALONE_AGAIN_DOES_NOT_WAIT",
-                                "a restarted sole member does not wait for the leases that it granted in an"
-                                        + " earlier configuration",
+                                "a node that has become the only member restarts, and does not wait for the leases"
+                                        + " that it granted to a former member",
                                 "return now < awaitedUntil || isGrantedToAnother(candidate);",
                                 "return (now < awaitedUntil && !members.isAlone(learner.chosenUpTo() + 1))\n                || isGrantedToAnother(candidate);")
                         .foundBy(
@@ -209,16 +212,16 @@ final class MemberMutants {
                 core(
                                 "CatchUp",
                                 "OVERTAKEN_PART_ENDS_IT",
-                                "a node that catches up waits for a part of the response that has already"
-                                        + " arrived out of order",
+                                "when the parts of a catch-up response arrive out of order, the lagging node waits for"
+                                        + " a part that it already has",
                                 "if (helped && reply.more() && prefix(fetch) == last) {",
                                 "if (helped && reply.more()) {")
                         .foundBy("core.FlowTest.the_parts_of_a_catch_up_response_may_arrive_out_of_order"),
                 core(
                                 "CatchUp",
                                 "OWN_DISK_NEEDS_OTHERS",
-                                "a node that has lost part of its log reads the remaining slots from its disk"
-                                        + " only after a peer has reported those slots",
+                                "a node that has lost part of its log does not read the intact slots from its own disk"
+                                        + " until a peer reports that they are chosen",
                                 "return prefix(fetch) < (fetch == lost ? log.base() : known());",
                                 "return prefix(fetch) < known();")
                         .foundBy(
@@ -226,8 +229,8 @@ final class MemberMutants {
                 core(
                                 "Register",
                                 "LONE_LEADER_GIVES_UP",
-                                "a sole member with a full disk stops leading before the new members have"
-                                        + " learned of their membership",
+                                "the only member of a cluster adds members and then stops leading because its disk is"
+                                        + " full, although only it can tell them that they are members",
                                 "return isOnly(members, node) || (former != null && isOnly(former, node));",
                                 "return isOnly(members, node);")
                         .foundBy(
@@ -235,8 +238,8 @@ final class MemberMutants {
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "TRANSFER_NEVER_ENDS",
-                                "a snapshot transfer never ends if the receiver has obtained the log from"
-                                        + " other members",
+                                "the sender of a snapshot never ends the transfer if the receiver catches up from"
+                                        + " another member's log instead",
                                 "fromSlot - 1);\n            giveUp(sending);",
                                 "fromSlot - 1);\n            sending.close();")
                         .foundBy(
@@ -257,8 +260,9 @@ final class MemberMutants {
                 runtime(
                                 "peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
-                                "a member that was first in contact with a duplicate of a node rejects the"
-                                        + " storage id that the log records for that node",
+                                "a member keeps the first storage id that it saw for a node, even if the log records"
+                                        + " another, so a second process with the same node id can lock out the real"
+                                        + " node",
                                 "boolean pinned = identity.isFounder(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
@@ -266,8 +270,9 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "PINNED_TWIN_IS_NAMED",
-                                "an initial member is recorded with the storage id of a node that completed a"
-                                        + " handshake but never took part",
+                                "the log records an initial member's storage id from a mere handshake, which may come"
+                                        + " from a second process with the same node id that never took part in the"
+                                        + " protocol",
                                 "if (!register.isMember(node)) {",
                                 "if (true) {")
                         .foundBy(
@@ -288,8 +293,8 @@ final class MemberMutants {
                 core(
                                 "Replay",
                                 "PREFIX_WITH_LOST_VALUES_GOVERNS",
-                                "a node that has lost chosen values assumes that its last known"
-                                        + " configuration is still in effect",
+                                "a node whose disk has lost chosen values keeps using its last known configuration,"
+                                        + " although a lost value may have changed the membership",
                                 "base = endOfHole(slot);",
                                 "base = endOfHole(slot);\n                executed = base;")
                         .foundBy(
@@ -318,15 +323,16 @@ final class MemberMutants {
                 runtime(
                                 "membership/MemberChanges",
                                 "RETRY_IS_SUPERSEDED",
-                                "the retry of a change that has already taken effect is rejected",
+                                "a retried membership change is rejected although the first attempt succeeded",
                                 "if (slot != 0) {",
                                 "if (false) {")
                         .foundBy("testkit.ClientServiceTest.retrying_a_completed_membership_change_succeeds"),
                 runtime(
                                 "membership/MemberChanges",
                                 "SOLE_FOUNDER_GROWS",
-                                "a single-node cluster grows although its start settings would bootstrap it"
-                                        + " again on an empty disk",
+                                "a node that bootstrapped a cluster alone may add members while it still has its"
+                                        + " bootstrap settings, so a restart on an empty disk would create a second"
+                                        + " cluster",
                                 "if (identity.founding().members().size() == 1",
                                 "if (changeRequest.withdrawn()")
                         .foundBy(

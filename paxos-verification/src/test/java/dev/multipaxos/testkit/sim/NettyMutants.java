@@ -22,7 +22,8 @@ final class NettyMutants {
                 netty(
                                 "client/ClientCall",
                                 "LOST_CALL_COUNTS_AS_REFUSED",
-                                "a client forgets that a command was sent when its connection is lost",
+                                "a client that loses its connection forgets that it has sent a command, and may report"
+                                        + " the command as not executed",
                                 "void lost() {\n" + "        inFlight = false;",
                                 """
                                 void lost() {
@@ -33,8 +34,8 @@ final class NettyMutants {
                 netty(
                                 "client/CommandCalls",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
-                                "a command that a client resends after a lost connection gets a new"
-                                        + " sequence number",
+                                "a command that a client resends after a lost connection gets a new sequence number,"
+                                        + " so it can be executed twice",
                                 """
                                 call.lost();
                                             resend = true;
@@ -56,14 +57,16 @@ final class NettyMutants {
                 netty(
                                 "client/QueryCalls",
                                 "WATCH_CONTINUES_IN_RECREATED_GROUP",
-                                "a watch delivers the results of a later group with the same name",
+                                "a watch on a removed group continues with a new group of the same name instead of"
+                                        + " failing",
                                 "query.watchedGroup() < link.hostedGroup()",
                                 "query.watchedGroup() > link.hostedGroup()")
                         .foundBy(WATCHES + "a_watch_ends_instead_of_continuing_with_a_recreated_group"),
                 netty(
                                 "client/ClientCall",
                                 "BOOKMARK_TRUSTED_IN_ANY_GROUP",
-                                "a read with a bookmark is served by a replica of a removed group",
+                                "a read whose bookmark comes from a recreated group is served by a replica of the"
+                                        + " removed group that had the same name",
                                 "termsOf(hostedGroup == 0 ? freshness : freshness.inGroup(hostedGroup))",
                                 "termsOf(freshness)")
                         .foundBy(

@@ -62,19 +62,21 @@ final class OuterMutants {
                 wire(
                         "peer/MessageWriter",
                         "CHOICE_TOLD_AS_VOTE",
-                        "the chosen flag of a promise's entry is lost when it is encoded",
+                        "the encoding of a promise loses the flag that marks a value as chosen",
                         ".setChosen(entry.chosen())",
                         ".setChosen(false)"),
                 wire(
                         "peer/MessageWriter",
                         "COVERED_RANGE_DROPPED",
-                        "the end of the range that a promise chunk covers is lost when it is encoded",
+                        "the encoding of one part of a split promise loses the last slot that the part covers, so the"
+                                + " part seems to cover all later slots",
                         ".setCoveredTo(promise.coveredTo())",
                         ".setCoveredTo(Long.MAX_VALUE)"),
                 wire(
                         "peer/MessageWriter",
                         "READ_ROUND_DROPPED",
-                        "the read round of a heartbeat is lost when it is encoded",
+                        "the encoding of a heartbeat loses its round number, which links the acknowledgements to the"
+                                + " reads that they confirm",
                         "beat.readRound()",
                         "Math.min(1, beat.readRound())"));
     }
@@ -85,7 +87,7 @@ final class OuterMutants {
                 storage(
                         "journal/Journal",
                         "BATCH_NOT_FORCED",
-                        "a batch is reported as durable without an fsync",
+                        "a batch of journal records is reported as durable without an fsync",
                         "        file.force(false);\n        number++;",
                         "        number++;"),
                 storage(
@@ -98,7 +100,8 @@ final class OuterMutants {
                 storage(
                                 "journal/JournalRecovery",
                                 "TAIL_READ_THROUGH_THE_CACHE",
-                                "recovery reads the tail of the journal through the page cache",
+                                "recovery reads the end of the journal through the page cache, and so trusts records"
+                                        + " that may never have reached the disk",
                                 "disk.openPastCache(segment.name)",
                                 "disk.open(segment.name, false)")
                         .foundBy("storage.PowerLossTest.data_that_exists_only_in_the_page_cache_is_not_recovered"),
@@ -113,13 +116,14 @@ final class OuterMutants {
                 storage(
                         "io/Writes",
                         "SHORT_WRITE_TAKEN_FOR_WHOLE",
-                        "the remainder of a short write is not written",
+                        "when a write call writes only some of its bytes, the rest is never written",
                         "left -= count;",
                         "left = 0;"),
                 storage(
                         "journal/JournalRecovery",
                         "TORN_TAIL_REFUSED",
-                        "a torn tail is treated as corruption",
+                        "a partly written record that a crash left at the end of the journal is treated as corruption"
+                                + " instead of being removed",
                         "LOG.info(\"{}: truncated {} bytes at {}: an unfinished write\", scan.path(), dataEnd - end, end);",
                         """
                         if (dataEnd != end) {
@@ -165,7 +169,8 @@ final class OuterMutants {
                 storage(
                         "format/GroupIndex",
                         "INDEX_FORGETS_SLOTS",
-                        "the journal index covers only the first slot of each block",
+                        "the journal's index lists only the first slot in each block of a segment, so a lookup can"
+                                + " miss the other slots",
                         "slotTo[count - 1] = Math.max(slotTo[count - 1], to);",
                         ""));
     }

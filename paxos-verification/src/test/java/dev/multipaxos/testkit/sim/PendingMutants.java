@@ -8,7 +8,7 @@ import java.util.List;
 /** Bugs that the simulation cannot detect yet. Each entry gives the reason. */
 final class PendingMutants {
     private static final String TURNS =
-            "the simulator handles each message, and so each vote, in a separate event-loop" + " iteration";
+            "votes are merged only within one event-loop iteration, and the simulator uses a new one for each message";
     private static final String REDUNDANT = "the remaining inputs of the checksum still detect the corruption";
 
     private PendingMutants() {}
@@ -18,7 +18,8 @@ final class PendingMutants {
                 core(
                                 "SlotRanges",
                                 "GAP_IN_VOTES_SWALLOWED",
-                                "two ranges of votes are merged although one slot lies between them",
+                                "an acceptor merges its votes for two runs of slots into one run, which then includes"
+                                        + " the slot between them, in which it has not voted",
                                 "bounds[i] <= to + 1)",
                                 "bounds[i] <= to + 2)")
                         .pendingAs(TURNS),

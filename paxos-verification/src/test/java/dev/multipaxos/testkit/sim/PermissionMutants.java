@@ -13,7 +13,7 @@ final class PermissionMutants {
                 Mutant.runtime(
                                 "access/Permission",
                                 "GROUP_NOT_AUTHORIZED",
-                                "the authorizer is not told the group",
+                                "the application's authorizer is not told which group a request is for",
                                 "permits(client, action, group)",
                                 "permits(client, action)")
                         .foundBy(TEST + "commands_and_queries_are_authorized_for_their_group"),
@@ -23,11 +23,12 @@ final class PermissionMutants {
                                 "a group responds to a client that has no permission for it",
                                 "isPermitted ? groupReconciler.get(route.group()) : null",
                                 "groupReconciler.get(route.group())")
-                        .foundBy(TEST + "a_forbidden_group_looks_like_a_forbidden_name_without_a_group"),
+                        .foundBy(TEST + "a_client_without_permission_cannot_tell_whether_a_group_exists"),
                 Mutant.runtime(
                                 "host/OperatorRequests",
                                 "CATALOG_REVEALS_GROUPS",
-                                "a client copies the catalog without permission for every group",
+                                "a client may copy the catalog, which names all groups, although it lacks permission"
+                                        + " for some of them",
                                 "else if (readsNames)",
                                 "else if (false)")
                         .foundBy(TEST + "the_status_and_the_catalog_do_not_reveal_a_forbidden_group"));

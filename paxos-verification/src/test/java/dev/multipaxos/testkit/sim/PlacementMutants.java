@@ -18,57 +18,66 @@ final class PlacementMutants {
                 Mutant.core(
                                 "Campaign",
                                 "WITNESS_KEEPS_QUIET",
-                                "a witness without a leader does not tell a lagging member how far the log is chosen",
+                                "after the leader fails, a newly added witness stays silent, so a member that missed"
+                                        + " the addition never asks it for a vote and no leader is elected",
                                 "revealProgress(effects);",
                                 "")
-                        .foundBy(
-                                "testkit.sim.HostWitnessFailoverTest.a_lagging_host_learns_from_the_witness_that_the_witness_has_become_a_member"),
+                        .foundBy("testkit.sim.HostWitnessFailoverTest"
+                                + ".a_host_that_missed_the_addition_of_a_witness_can_still_become_leader"),
                 Mutant.runtime(
                                 MACHINE,
                                 "CANCEL_SKIPS_THE_GROUP",
-                                "a cancellation deletes the target's replica without a change in the group's log",
+                                "cancelling a move deletes the new replica at once, although the group may already"
+                                        + " have made that replica a member",
                                 "group : movingTo(group, former)",
                                 "group : movingTo(group, former).settled()")
                         .foundBy(HOSTS + "a_move_can_be_cancelled_at_any_moment"),
                 Mutant.runtime(
                                 "host/ReplicaMover",
                                 "SOURCE_REBUILT_TOO_EARLY",
-                                "after a late cancellation, the source deletes its replica before the move is settled",
+                                "when a move is cancelled too late to stop it, the old host deletes its replica before"
+                                        + " the new replica has taken over",
                                 "register.isRemoved(one.member())",
                                 "!register.members().contains(one.member()) && register.named().containsAll(one.member(), one.member())")
                         .foundBy(HOSTS + "a_cancellation_keeps_the_only_replica_until_the_target_has_taken_over"),
                 Mutant.wire(
                                 ENTRY,
                                 "CANCEL_REVIVES_DELETED_REPLICA",
-                                "a cancellation brings back a member whose data a rebuild has deleted",
+                                "cancelling a move brings back a member whose data was deleted when its host replaced"
+                                        + " it with an empty replica",
                                 " && one.equals(on(one.host()))",
                                 "")
                         .foundBy(RULES + "a_cancellation_does_not_bring_back_a_replica_that_a_rebuild_has_deleted"),
                 Mutant.wire(
                                 ENTRY,
                                 "CANCELLED_MEMBER_ID_REUSED",
-                                "the target of a cancelled move returns under the same member id, without its promises",
+                                "a replica that a cancelled move deleted is later recreated with the same member id,"
+                                        + " but without its promises",
                                 "(moves + 1)",
                                 "(newest().moves() + 1)")
                         .foundBy(RULES + "a_member_id_is_not_reused_after_a_cancelled_move"),
                 Mutant.runtime(
                                 MACHINE,
                                 "CANCEL_RETURNS_TO_RETIRED_HOST",
-                                "a cancellation keeps a replica on a host that is about to be removed",
+                                "a move away from a retired host can be cancelled, which leaves the replica on a host"
+                                        + " that is about to be removed",
                                 "!retired.isEmpty()",
                                 "false")
                         .foundBy(RULES + "a_move_away_from_a_retired_host_cannot_be_cancelled"),
                 Mutant.wire(
                                 ENTRY,
                                 "REMOVAL_IGNORES_FORMER_SIZE",
-                                "the name of a growing group is released while its former hosts still form a quorum",
+                                "a group is removed while it gains replicas, and its name becomes available for reuse"
+                                        + " although its original replicas still form a quorum",
                                 "2 * former > change.formerHosts().size()",
                                 "false")
                         .foundBy(RULES + "the_name_of_a_growing_group_stays_reserved_while_its_former_hosts_may_serve"),
                 Mutant.wire(
                                 ENTRY,
                                 "REMOVAL_IGNORES_EARLIER_REQUEST",
-                                "the name of a group is released while a smaller, cancelled configuration may have a quorum",
+                                "a group is removed after a cancelled request to shrink it, and its name becomes"
+                                        + " available for reuse although the smaller configuration may still have a"
+                                        + " quorum",
                                 "Math.min(change.smallest(), hosts.size())",
                                 "hosts.size()")
                         .foundBy(RULES
@@ -76,15 +85,17 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 "host/catalog/Catalog",
                                 "FORMAT_1_KEEPS_ZONES",
-                                "before the upgrade, a new host places groups by zone while an old host does not",
+                                "during a rolling upgrade, the new library version already records the hosts' zones in"
+                                        + " the catalog while the old version does not, so their catalogs diverge",
                                 "upgraded ? host : host.inFirstFormat()",
                                 "host")
-                        .foundBy(RULES
-                                + "format_1_ignores_zones_roles_and_the_default_number_and_refuses_the_new_commands"),
+                        .foundBy(RULES + "the_old_format_ignores_new_settings_and_refuses_new_commands"),
                 Mutant.runtime(
                                 POLICY,
                                 "FORMAT_1_MOVES_BACK",
-                                "before the upgrade, a new host returns a group to a host that it is leaving, unlike an old host",
+                                "during a rolling upgrade, the new library version lets a group move back to a host"
+                                        + " that it is still leaving while the old version refuses, so their catalogs"
+                                        + " diverge",
                                 "return catalog.isUpgraded() ? \"\"",
                                 "return true ? \"\"")
                         .foundBy(
@@ -106,18 +117,18 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 MACHINE,
                                 "FULL_HOST_BECOMES_A_WITNESS",
-                                "a host with full replicas is accepted as a witness",
+                                "a host may become a witness although it still has replicas with state machines",
                                 "catalog.hasFullReplicas(host.id())",
                                 "false")
-                        .foundBy(
-                                RULES
-                                        + "a_host_with_full_replicas_cannot_become_a_witness_but_a_witness_can_become_a_full_host"),
+                        .foundBy(RULES
+                                + "a_host_with_state_machines_cannot_become_a_witness_but_the_reverse_is_allowed"),
                 Mutant.runtime(
                                 "snapshot/SnapshotSender",
                                 "WITNESS_HOST_KEEPS_THE_LOG",
-                                "a witness host gets no snapshot of a durable state machine, and its journal grows without bound",
+                                "a group with a durable state machine takes no snapshot for its witness, so the"
+                                        + " journal of the witness's host grows without bound",
                                 "HostedSnapshots.isHosted(store)",
                                 "false")
-                        .foundBy(HOSTS + "a_witness_keeps_its_journal_short_and_leads_nothing"));
+                        .foundBy(HOSTS + "a_witness_keeps_its_journal_short_and_never_leads"));
     }
 }

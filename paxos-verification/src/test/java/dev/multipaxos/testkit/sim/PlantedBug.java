@@ -32,7 +32,8 @@ enum PlantedBug implements Plant {
     PROMISE_NOT_WRITTEN(
             "a promise is kept in memory only", () -> new NotWritten(new Record.Promised(new Ballot(1, 1)))),
     PREFIX_NOT_WRITTEN(
-            "a node reports that it holds a chosen prefix without recording the prefix",
+            "a node tells the leader that it has stored the log up to some slot, but its journal does not record that"
+                    + " those slots are chosen",
             () -> new NotWritten(new Record.ChosenUpTo(1))),
     LYING_FORCE("the disk ignores fsync calls", LyingForce::new),
     DIRECTORY_NOT_SYNCED("the directory is never synced, so new file names are not durable", DirectoryNotSynced::new),
@@ -44,7 +45,8 @@ enum PlantedBug implements Plant {
     VALUE_CHANGED("an acceptor votes for a value other than the proposed one", ValueChanged::new),
     QUORUMS_THAT_MISS("one node treats its own vote as a phase-2 quorum", QuorumsThatMiss::new),
     WATERMARK_OF_ANOTHER_BALLOT(
-            "a follower treats another leader's watermark as that of its current leader",
+            "the commit index in a heartbeat is raised to the highest slot that any leader has proposed, so a follower"
+                    + " executes values that are not chosen",
             WatermarkOfAnotherBallot::new),
     PROMISE_WITHOUT_VOTES("a promise omits the acceptor's votes", PromiseWithoutVotes::new);
 

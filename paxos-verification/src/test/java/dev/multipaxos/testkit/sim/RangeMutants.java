@@ -29,73 +29,82 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "SPAN_NOT_VERIFIED",
-                        "only the first key of a span that was read is verified",
+                        "when a transaction has read a span of keys, the commit checks only the first key for changes",
                         "while (chains.hasNext()) {",
                         "if (chains.hasNext()) {"),
                 of(
                         "machine/Commits",
                         "READ_PASSES_A_HELD_WRITE",
-                        "a transaction commits although a key that it read is held for writing",
+                        "a transaction commits although another transaction has locked a key that it read, in order to"
+                                + " write that key",
                         "return held(keys.start(), writer);",
                         ""),
                 of(
                         "machine/RangeState",
                         "READ_IGNORES_HELD_WRITES",
-                        "a read is treated as valid beyond the timestamp of a held write",
+                        "a read claims to be valid up to the range's clock, although a prepared transaction may still"
+                                + " write the key with an earlier timestamp",
                         "return writer == null ? clock : writer.getTimestamp() - 1;",
                         "return clock;"),
                 of(
                         "machine/Commits",
                         "WRITE_PASSES_A_HELD_READ",
-                        "a key that is held for reading is written",
+                        "a transaction writes a key that a prepared transaction has read and locked",
                         "state.preparedTransactions.reader(key);",
                         "null;"),
                 of(
                         "machine/PreparedTransactions",
                         "WRITE_PASSES_A_HELD_SPAN",
-                        "a key in a span that is held for reading is written",
+                        "a transaction writes a key within a span of keys that a prepared transaction has read and"
+                                + " locked",
                         "spans.add(Span.of(read.getKeys()));",
                         ""),
                 of(
                         "machine/RangeMachine",
                         "DECIDED_BELOW_PREPARED",
-                        "a commit's timestamp may be below a timestamp from the prepare phase",
+                        "a transaction's commit timestamp may be lower than the timestamp at which one of its ranges"
+                                + " prepared it",
                         "command.getSeen()));\n        if",
                         "command.hasDecide() ? 0 : command.getSeen()));\n        if"),
                 of(
                         "machine/Commits",
                         "FINISH_DOES_NOT_RAISE_CLOCK",
-                        "keys are released while the range's clock is below their versions",
+                        "a range unlocks the keys of a committed transaction without advancing its clock to the commit"
+                                + " timestamp, so a later write can get a lower timestamp",
                         "state.advanceClock(decision.getTimestamp());",
                         ""),
                 of(
                         "machine/Commits",
                         "DECIDED_AFTER_THE_END",
-                        "a transaction commits after its deadline",
+                        "a transaction commits after its deadline, when another range may already have aborted it",
                         "state.clock > decide.getEnd()",
                         "false"),
                 of(
                         "client/Commit",
                         "DECIDED_BY_THE_LATEST_END",
-                        "a transaction may commit until the latest of its deadlines instead of the earliest",
+                        "a transaction may commit until the latest of the deadlines that its ranges have set, instead"
+                                + " of the earliest",
                         ".min()",
                         ".max()"),
                 of(
                         "machine/Commits",
                         "ASKED_TOO_EARLY",
-                        "a transaction is reported as aborted before its deadline",
+                        "the coordinator reports a transaction as aborted before its deadline, while it can still"
+                                + " commit",
                         "state.clock > holder.getEnd()",
                         "true"),
                 of(
                         "client/TransactionResolver",
                         "FORGOTTEN_TOO_EARLY",
-                        "a commit decision is forgotten before all participants have finished the commit",
+                        "the coordinator forgets a commit before all ranges have applied it, so a remaining range can"
+                                + " mistake it for an abort",
                         "commit.getTimestamp())",
                         "commit.getTimestamp()).applyToEither(Futures.done(), first -> first)"),
                 of(
                         "client/Commit",
                         "CLIENT_BELIEVES_ASK",
-                        "a client whose commit response is lost trusts a status query for the outcome",
+                        "a client that gets no response to its commit asks the coordinator for the outcome, although"
+                                + " the coordinator reports a commit that it has already forgotten as aborted",
                         "setDecide(decide))",
                         """
                         setDecide(decide))
@@ -119,13 +128,14 @@ final class RangeMutants {
                 of(
                         "machine/RangeState",
                         "DECIDED_LOST_IN_SNAPSHOT",
-                        "a snapshot forgets the commits that are not finished",
+                        "a coordinator's snapshot omits the commits that other ranges have not applied yet",
                         "state.decided.put(decision.getTransaction(), decision);",
                         ""),
                 of(
                         "upkeep/RangeMaintainer",
                         "DEAD_CLIENT_HOLDS_FOR_EVER",
-                        "the clock of an idle coordinator is never advanced",
+                        "the clock of an idle coordinator is never advanced, so a dead client's transaction never"
+                                + " expires and keeps its locks",
                         "resolve(range, holder, true)",
                         "resolve(range, holder, false)"));
     }
@@ -135,25 +145,29 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "CHECKED_KEY_IS_NOT_HELD",
-                        "a key that a transaction only checks may change before the commit",
+                        "a key on which a transaction has only a condition is not locked, so its value can change"
+                                + " before the commit",
                         "part.addReads(readNow(state, update.getKey()));",
                         ""),
                 of(
                         "client/Time",
                         "WAITS_FOR_A_WRONG_CLOCK",
-                        "commits wait for a timestamp that is far in the future",
+                        "a client waits for its commit timestamp to pass even if a wrong clock has put that timestamp"
+                                + " far in the future",
                         "if (isFromWrongClock(timestamp)) {",
                         "if (false) {"),
                 of(
                         "client/TransactionResolver",
                         "WRONG_CLOCK_KEEPS_LOCKS",
-                        "prepared transactions do not expire while a range's clock is ahead",
+                        "prepared transactions do not expire, and so keep their locks, while their coordinator's clock"
+                                + " is far ahead of real time",
                         "caller.time.isFromWrongClock(answer.getClock())",
                         "false"),
                 of(
                                 "upkeep/Maintenance",
                                 "CLOCK_IS_NOT_REPORTED",
-                                "a new client starts a view at a timestamp that a range has forgotten",
+                                "ranges do not publish their clocks, so if a range's clock is far ahead, a new client"
+                                        + " reads at a timestamp whose versions that range has already discarded",
                                 "clockReport.run(caller::reportClock);",
                                 "")
                         .foundBy(
@@ -161,53 +175,58 @@ final class RangeMutants {
                 of(
                                 "machine/DiskRange",
                                 "WRITTEN_WITHIN_A_SLOT",
-                                "a replica writes the effects of a slot without the slot's number",
+                                "a replica saves its state in the middle of a slot, so after a crash its store has"
+                                        + " changes from a slot that it will execute again",
                                 "if (isInSlot) {",
                                 "if (false) {")
                         .foundBy("testkit.ranges.RangeReplicasTest.a_replica_in_a_store_equals_a_replica_in_the_heap"),
                 of(
                                 "client/Time",
                                 "SLOW_TIME_IS_BELIEVED",
-                                "the time in a slow response is trusted and advances the clocks of the"
-                                        + " ranges too far",
+                                "a client that asks a host for the time uses even a slow response, overestimates the"
+                                        + " time, and pushes the ranges' clocks too far ahead",
                                 "tripNanos <= usualNanos",
                                 "true")
                         .foundBy("ranges.client.TimeTest.the_time_is_requested_again_after_a_slow_response"),
                 of(
                         "client/RangeClient",
                         "GET_PASSES_A_HELD_WRITE",
-                        "a single read does not wait for a held write",
+                        "a read outside a transaction does not wait for a prepared write to its key, and can miss a"
+                                + " commit that was already acknowledged",
                         "met.size() > 1",
                         "true"),
                 of(
                         "machine/Reads",
                         "VIEW_AHEAD_OF_THE_CLOCK",
-                        "a range serves a view at a timestamp that is ahead of its clock",
+                        "a range serves a snapshot read at a timestamp that its clock has not reached, so a later"
+                                + " commit can still change that snapshot",
                         "if (at > state.clock) {",
                         "if (false) {"),
                 of(
                         "machine/Reads",
                         "VIEW_IGNORES_HELD_WRITES",
-                        "a view ignores a held write that may commit before the view's timestamp",
+                        "a snapshot read ignores a prepared write that may still commit at or before the read's"
+                                + " timestamp",
                         "writer.getTimestamp() <= at || ",
                         ""),
                 of(
                         "client/SnapshotRead",
                         "VIEW_MISSES_OWN_WRITES",
-                        "a view may be older than the data that its client has already seen",
+                        "a snapshot read may return older data than its client has already seen",
                         "long seen = client.caller.seen();",
                         "long seen = 0;"),
                 of(
                         "client/ClientTransaction",
                         "COMMIT_WAIT_SKIPPED",
-                        "a commit is acknowledged before its timestamp is in the past",
+                        "a commit is acknowledged before its timestamp is certainly in the past, so a later operation"
+                                + " can get a lower timestamp",
                         "if (newest == 0) {",
                         "if (true) {"),
                 of(
                                 "client/SnapshotRead",
                                 "VIEW_TELLS_THE_FUTURE",
-                                "a view returns before the timestamps of the versions that it read are in"
-                                        + " the past",
+                                "a snapshot read returns values whose timestamps may still be in the future, so a"
+                                        + " later read can miss them",
                                 "ageMicros == 0 && newest > 0",
                                 "false")
                         .foundBy(
@@ -215,7 +234,7 @@ final class RangeMutants {
                 of(
                         "client/Cache",
                         "CACHE_KEEPS_WHAT_HAS_CHANGED",
-                        "a cache does not evict the keys that are reported as changed",
+                        "a client's read cache keeps keys that a range has reported as changed",
                         "changes.getKeysList().forEach(this::remove);",
                         ""));
     }
@@ -225,25 +244,29 @@ final class RangeMutants {
                 of(
                         "machine/TransferSteps",
                         "OPENED_BEFORE_DRAINED",
-                        "keys are transferred to another range while they are held",
+                        "a split or merge hands keys over to another range while a prepared transaction still has them"
+                                + " locked",
                         "if (held != null) {",
                         "if (false) {"),
                 of(
                         "machine/TransferSteps",
                         "CLOCK_NOT_HANDED_OVER",
-                        "the receiving range's clock may be below that of the sending range",
+                        "a range that receives keys in a split or merge does not advance its clock to the sender's, so"
+                                + " new writes can get lower timestamps than old ones",
                         "state.advanceClock(giversClock);",
                         ""),
                 of(
                         "machine/TransferSteps",
                         "SEALED_KEYS_ARE_WRITTEN",
-                        "a sealed range keeps its keys",
+                        "in a split or merge, the sending range keeps accepting reads and writes of the keys that it"
+                                + " is handing over",
                         "state.span = state.span.below(given(state).start());",
                         ""),
                 of(
                                 "upkeep/RangeMaintainer",
                                 "REMOVED_WITH_A_COMMIT",
-                                "an emptied range is removed before its commits are finished",
+                                "a range that a merge has emptied is removed before the other ranges have applied the"
+                                        + " commits that it coordinated, so those commits look aborted",
                                 "getDecisionsCount() > 0",
                                 "getDecisionsCount() < 0")
                         .foundBy(
@@ -251,16 +274,18 @@ final class RangeMutants {
                 of(
                                 "machine/Versions",
                                 "DELETED_KEY_RETURNS",
-                                "a deletion is garbage-collected before the receiving range has it",
+                                "during a split or merge, the record of a key's deletion is garbage-collected before"
+                                        + " it reaches the receiving range, so the key reappears",
                                 "!version.hasValue() && keepsDeletions",
                                 "false")
                         .foundBy(STEPS + "a_key_that_is_deleted_during_a_long_transfer_stays_deleted"),
                 of(
                                 "machine/TransferSteps",
                                 "REMOVED_RANGE_OPENS_AGAIN",
-                                "a removed range whose group was created again receives keys",
+                                "a delayed step of a split recreates a range that was already removed, and the"
+                                        + " recreated range takes over keys",
                                 "taking.getToken() == step.getToken()",
                                 "true")
-                        .foundBy(STEPS + "a_group_recreated_by_a_late_driver_receives_no_keys"));
+                        .foundBy(STEPS + "a_range_that_a_delayed_transfer_recreates_receives_no_keys"));
     }
 }

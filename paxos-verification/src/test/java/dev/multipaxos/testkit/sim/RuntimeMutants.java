@@ -15,8 +15,8 @@ final class RuntimeMutants {
         return List.of(runtime(
                 "journal/JournalJob",
                 "LOOP_FORCES_LATE",
-                "an event loop that syncs the journal itself releases messages before the fsync, even if"
-                        + " the fsync fails",
+                "when the event loop runs the journal's fsync itself, it sends the waiting messages before the fsync,"
+                        + " which may still fail",
                 "context.handOver();\n" + "            if (writeOnLoop()) {",
                 "context.durable(ticket);\n" + "            if (writeOnLoop()) {"));
     }
@@ -33,19 +33,21 @@ final class RuntimeMutants {
                 runtime(
                         "session/Sessions",
                         "FLOOR_IGNORED",
-                        "a command is executed although its sequence number is below the session's window",
+                        "a late duplicate of a command is executed again after the client has acknowledged the result"
+                                + " and the session has discarded it",
                         "if (sequence < session.floor) {",
                         "if (sequence < 0) {"),
                 runtime(
                         "session/Sessions",
                         "WINDOW_IGNORED",
-                        "a command is executed although its sequence number is far ahead of the session's window",
+                        "a command is executed although its sequence number is too far ahead of the oldest result that"
+                                + " its session keeps",
                         "if (sequence - session.floor >= window) {",
                         "if (sequence - session.floor == Long.MAX_VALUE) {"),
                 runtime(
                         "session/Sessions",
                         "LOG_TIME_FALLS",
-                        "log time follows the latest timestamp instead of the highest",
+                        "log time goes backwards when a batch has a lower timestamp than an earlier batch",
                         "logTimeMillis = Math.max(logTimeMillis, stampMillis);",
                         "logTimeMillis = stampMillis;"),
                 runtime(
@@ -57,7 +59,8 @@ final class RuntimeMutants {
                 runtime(
                         "execution/Execution",
                         "SESSION_EXPIRES_IN_USE",
-                        "a session can expire in a batch that contains one of its commands",
+                        "a command does not renew its session before the batch's expiry check, so a session that is in"
+                                + " use can expire",
                         "sessions.touch(command.session());",
                         ""),
                 runtime(
@@ -87,20 +90,21 @@ final class RuntimeMutants {
                 runtime(
                         "session/Sessions",
                         "ANSWERS_WITHOUT_BOUND",
-                        "stored results are not limited in total size",
+                        "the results that sessions keep for retried commands are not limited in total size",
                         "while (answerBytes > answerBytesMax) {",
                         "while (answerBytes > Long.MAX_VALUE - 1) {"),
                 runtime(
                         "session/Sessions",
                         "SMALL_SESSION_GOES",
-                        "when the stored results exceed their limit, the smallest session is evicted"
+                        "when the results that sessions keep exceed their size limit, the smallest session is evicted"
                                 + " instead of the largest",
                         ".max(Comparator.<Session>comparingLong(session -> session.bytes)",
                         ".min(Comparator.<Session>comparingLong(session -> session.bytes)"),
                 runtime(
                         "session/Session",
                         "ANSWERS_BELOW_THE_FLOOR_KEPT",
-                        "an acknowledged result is returned again for a later sequence number",
+                        "a session does not discard a result that the client has acknowledged, and later returns it"
+                                + " for a different command",
                         "                answers[index(sequence)] = null;\n",
                         ""),
                 runtime(
@@ -147,7 +151,7 @@ final class RuntimeMutants {
                 runtime(
                         "calls/PendingProposals",
                         "RETRIED_UNDER_A_NEW_NUMBER",
-                        "a retried command gets a new sequence number",
+                        "a retried command gets a new sequence number, so it can be executed twice",
                         "            long floor = Math.min(",
                         """
                                     if (call.submissions() > 0 && session.hasCapacity()) {
@@ -159,7 +163,8 @@ final class RuntimeMutants {
                 session(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
-                        "a call is completed by another command with the same position in the session" + " window",
+                        "a call receives the result of another command, because the lookup in the buffer of pending"
+                                + " calls does not compare sequence numbers",
                         "call != null && call.sequence() == sequence",
                         "call != null"),
                 runtime(
@@ -177,19 +182,22 @@ final class RuntimeMutants {
                 runtime(
                         "calls/PendingProposals",
                         "REFUSED_FOR_ANOTHER_FORWARD",
-                        "the rejection of one forwarding message is applied to all forwarded calls",
+                        "when the leader rejects one message of forwarded commands, the follower also treats the"
+                                + " commands in its other messages as rejected",
                         "&& call.forward() == id) {",
                         "&& call.forward() != 0) {"),
                 runtime(
                         "calls/ProposeCall",
                         "FORWARD_NEVER_LEFT",
-                        "a forwarded call is reported as never submitted",
+                        "a call is reported as not executed although its command was forwarded to the leader and may"
+                                + " be executed",
                         "        forward = inForward;\n        submissions++;\n",
                         "        forward = inForward;\n"),
                 runtime(
                         "calls/Forwarder",
                         "REFUSED_AND_PROPOSED",
-                        "a forwarding message is rejected although its commands have been proposed",
+                        "a leader tells a follower that it has rejected the follower's forwarded commands, although it"
+                                + " has proposed them",
                         "public void proposed(int proposedBytes) {}",
                         """
                         public void proposed(int proposedBytes) {
@@ -199,14 +207,14 @@ final class RuntimeMutants {
                 runtime(
                         "calls/ProposeCall",
                         "OWN_CALL_NEVER_LEFT",
-                        "a call that the leader itself has proposed is reported as never submitted",
+                        "a call on the leader is reported as not executed although the leader has proposed its command",
                         "        stage = Stage.AWAY;\n        submissions++;\n",
                         "        stage = Stage.AWAY;\n"),
                 runtime(
                         "calls/Batcher",
                         "DROPPED_AND_PROPOSED",
-                        "commands that a leader reports as dropped when it steps down are proposed when it"
-                                + " leads again",
+                        "a leader that steps down reports its queued commands as dropped, but keeps them and proposes"
+                                + " them when it leads again",
                         "        waiting.clear();\n        waitingBytes = 0;",
                         ""),
                 runtime(
@@ -228,19 +236,20 @@ final class RuntimeMutants {
                 runtime(
                         "calls/ClientQueries",
                         "CLIENTS_READ_WHAT_IS_THERE",
-                        "a client's linearizable query is served as a local read",
+                        "a client's linearizable query is answered from the node's local state, which may be stale",
                         "reads.add(query.terms().guarantee(), read);",
                         "reads.add(dev.multipaxos.wire.client.ReadTerms.Guarantee.LOCAL, read);"),
                 runtime(
                         "calls/PendingReads",
                         "READ_BEFORE_EXECUTED",
-                        "a read runs before the state machine has executed its read index",
+                        "a read runs before the state machine has executed the log up to the read index",
                         "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
                         "apply.read(0, read, mayAnswer);"),
                 runtime(
                         "calls/PendingProposals",
                         "DEADLINE_FORGOTTEN",
-                        "a deadline that has not expired at one check is never checked again",
+                        "the check for expired calls does not schedule another check for the remaining calls, so they"
+                                + " can miss their deadlines",
                         "            earliestDeadline = Math.min(earliestDeadline, deadline);",
                         ""),
                 runtime(
@@ -252,7 +261,7 @@ final class RuntimeMutants {
                 runtime(
                         "execution/Applier",
                         "READ_ONE_SLOT_EARLY",
-                        "a read runs one slot before its read index has been executed",
+                        "a read runs when the state machine is still one slot short of the read index",
                         "if (slot <= apply.executed) {",
                         "if (slot <= apply.executed + 1) {"),
                 runtime(

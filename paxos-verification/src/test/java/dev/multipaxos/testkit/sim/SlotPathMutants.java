@@ -16,42 +16,45 @@ final class SlotPathMutants {
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "STEADY_VOTE_BEFORE_FSYNC",
-                                "a steady group sends its vote before the vote is durable",
+                                "a group on the fast path sends its vote before the vote is durable",
                                 "driver.durable(journal.durable());",
                                 "driver.durable(Long.MAX_VALUE);")
                         .foundBy(TEST + "acknowledged_commands_survive_a_power_loss_on_all_hosts"),
                 Mutant.runtime(
                                 "host/SlotPaths",
                                 "STEADY_VOTE_OF_ANOTHER_STORAGE",
-                                "the short path does not check the storage of a frame's sender",
+                                "the fast path does not check the sender's storage id, so a host can vote with a wiped"
+                                        + " disk",
                                 "hosts.admitsStorage(sender, envelope)",
                                 "true")
-                        .foundBy(TEST + "a_vote_counts_only_if_it_comes_from_the_placement_and_storage_of_its_sender"),
+                        .foundBy(TEST + "a_vote_with_a_wrong_member_id_or_storage_id_does_not_count"),
                 Mutant.runtime(
                                 "host/SlotPaths",
                                 "STEADY_VOTE_OF_ANOTHER_HOST",
-                                "a host can vote for a member that is placed on another host",
+                                "the fast path accepts a vote that one host sends in the name of a member on another"
+                                        + " host",
                                 "Placement.hostOf(envelope.from()) == sender",
                                 "true")
-                        .foundBy(TEST + "a_vote_counts_only_if_it_comes_from_the_placement_and_storage_of_its_sender"),
+                        .foundBy(TEST + "a_vote_with_a_wrong_member_id_or_storage_id_does_not_count"),
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "STEADY_VOTE_FOR_ANOTHER_PLACEMENT",
-                                "the short path accepts a message for another placement of the group",
+                                "the fast path accepts a message that is addressed to another replica of the group",
                                 "envelope.to() != member",
                                 "false")
-                        .foundBy(TEST + "a_vote_counts_only_if_it_comes_from_the_placement_and_storage_of_its_sender"),
+                        .foundBy(TEST + "a_vote_with_a_wrong_member_id_or_storage_id_does_not_count"),
                 Mutant.runtime(
                                 "host/HostLoop",
                                 "WINDOW_FOR_FEW_GROUPS",
-                                "a group loses its pipeline although only a few groups are busy",
+                                "a host limits each group to one slot in flight even when only a few groups are busy",
                                 "int CROWD = 16",
                                 "int CROWD = 1")
                         .foundBy(TEST + "a_few_busy_groups_keep_their_pipelines"),
                 Mutant.runtime(
                                 "host/ProposalWindow",
                                 "PLACE_KEPT_FOREVER",
-                                "groups without a quorum keep their places in the window",
+                                "a place in the proposal window never expires, so groups without a quorum can take all"
+                                        + " places and block the other groups",
                                 "nowNanos - periodStartNanos >= periodNanos",
                                 "false")
                         .foundBy(
@@ -59,35 +62,39 @@ final class SlotPathMutants {
                 Mutant.runtime(
                                 "host/ProposalWindow",
                                 "CHOICE_NEVER_ANNOUNCED",
-                                "a deferred announcement waits for the next proposal",
+                                "a busy leader does not tell its followers that a slot is chosen until it sends its"
+                                        + " next proposal",
                                 "due.group().announce(due.slot());",
                                 "")
                         .foundBy(TEST + "a_deferred_announcement_is_sent_within_a_heartbeat"),
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "FORWARDED_COMMAND_WAITS",
-                                "a leader defers an announcement although a follower has forwarded a command",
+                                "a busy leader delays telling its followers that a slot is chosen, although a follower"
+                                        + " is waiting for a command that it forwarded",
                                 "followersWait = areAwaited;",
                                 "")
                         .foundBy(TEST + "a_forwarded_command_does_not_wait_for_a_deferred_announcement"),
                 Mutant.runtime(
                                 "host/GroupLoop",
                                 "WATCH_WAITS",
-                                "a follower with a watch does not ask for prompt announcements",
+                                "a follower with a watch does not ask its busy leader to report chosen slots"
+                                        + " immediately, so the watch sees changes late",
                                 "parts.reads().renew();",
                                 "")
                         .foundBy(TEST + "a_watch_on_a_follower_sees_each_command_without_delay"),
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "STEADY_GROUP_NEVER_VISITED",
-                                "a steady group gets no ticks although its proposal was lost",
+                                "a leader on the fast path gets no clock ticks even when it makes no progress, so it"
+                                        + " never resends a lost proposal",
                                 "return hasGrown && host.nowNanos() - proposedNanos < host.electionNanos();",
                                 "return true;")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),
                 Mutant.runtime(
                                 "host/RunningGroup",
                                 "STEADY_GROUP_MISSES_DEADLINE",
-                                "a steady group is not visited when a command's deadline passes",
+                                "a command of a group on the fast path does not fail when its deadline passes",
                                 "long deadlineNanos = node.nanosToDeadline(now);",
                                 "long deadlineNanos = Long.MAX_VALUE;")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),

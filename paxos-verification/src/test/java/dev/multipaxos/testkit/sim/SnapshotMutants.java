@@ -30,7 +30,8 @@ final class SnapshotMutants {
                 runtime(
                         "session/Sessions",
                         "ANSWERS_NOT_RESTORED",
-                        "a restored session table lacks the stored results",
+                        "sessions that are restored from a snapshot lack the results that they kept for retried"
+                                + " commands",
                         "            session.put(before, answer.answer());\n",
                         ""),
                 runtime(
@@ -43,7 +44,8 @@ final class SnapshotMutants {
                 runtime(
                         "session/Sessions",
                         "RESTORED_ANSWERS_NOT_COUNTED",
-                        "the results that are restored from a snapshot do not count towards the size limit",
+                        "the results in sessions that are restored from a snapshot do not count towards the size limit"
+                                + " for such results",
                         "        logTimeMillis = header.logTimeMillis();\n        countAnswers();",
                         "        logTimeMillis = header.logTimeMillis();"),
                 runtime(
@@ -101,24 +103,24 @@ final class SnapshotMutants {
                                 "journal truncation loses the promised ballot",
                                 "            restate(journalMetadata.promise());\n",
                                 "")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "INSTALL_NOT_RESTATED",
                                 "journal truncation loses the record of an installed snapshot",
                                 "            restate(journalMetadata.snapshot());\n",
                                 "")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "MARK_NOT_RESTATED",
                                 "journal truncation loses the record of the chosen prefix",
                                 "            restate(journalMetadata.mark());\n",
                                 "")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "PINS_NOT_RESTATED",
@@ -126,17 +128,17 @@ final class SnapshotMutants {
                                         + " may vote",
                                 "for (RuntimeRecord record : journalMetadata.notes()) {",
                                 "for (RuntimeRecord record : List.<RuntimeRecord>of()) {")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "RESTATED_WHERE_IT_GOES",
-                                "the records that are appended again before a truncation may themselves be"
-                                        + " truncated",
+                                "journal truncation may delete the new copies of the promise and other metadata, which"
+                                        + " were appended so that they would survive it",
                                 "restatedFrom = storage.durablePosition();",
                                 "restatedFrom = 0;")
-                        .foundBy(
-                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
+                        .foundBy("runtime.journal.JournalWriterTest"
+                                + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
                                 "snapshot/JournalTrim",
                                 "TRIM_UNDER_A_TRANSFER",
@@ -168,8 +170,8 @@ final class SnapshotMutants {
                 core(
                                 "Replay",
                                 "VOTE_BELOW_AN_INSTALL_EXECUTED",
-                                "if an installed snapshot is lost, the older votes for its slots are"
-                                        + " executed instead",
+                                "a node that has lost an installed snapshot executes its own old votes for the"
+                                        + " snapshot's slots, although other values may have been chosen",
                                 "            forgetVotesUpTo(snapshot.slot());\n",
                                 "")
                         .foundBy(
@@ -177,8 +179,8 @@ final class SnapshotMutants {
                 core(
                                 "Replica",
                                 "LEADS_ON_OVER_AN_INSTALL",
-                                "a leader does not step down when it installs a snapshot that hides whether"
-                                        + " its proposal was chosen",
+                                "a leader keeps leading after it installs a snapshot that covers one of its pending"
+                                        + " proposals, although it cannot tell whether that proposal was chosen",
                                 "if (proposer.hasProposedUpTo(upTo)) {",
                                 "if (upTo < 0) {")
                         .foundBy(
@@ -201,8 +203,8 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "INSTALLED_TOLD_TOO_LATE",
-                                "the event loop sees the executed slot of a snapshot before it is notified"
-                                        + " of the installation",
+                                "the event loop sees the last executed slot jump ahead before it learns that a"
+                                        + " snapshot was installed",
                                 "mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.deliverEvents",
                                 "run(() -> mailbox.add(new Installed(restored))); handOver();")
                         .foundBy(
@@ -210,7 +212,8 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "SKIPPED_AND_NOT_EXECUTED",
-                                "a call that may have been executed in a skipped slot is reported as not" + " executed",
+                                "a call is reported as not executed, although its command may be in one of the slots"
+                                        + " that the node skipped by installing a snapshot",
                                 "        completionSink.skipped(); // before any command after the snapshot is executed\n",
                                 "")
                         .foundBy(

@@ -13,7 +13,8 @@ final class StoreMutants {
                 Mutant.runtime(
                                 "store/QueryRunner",
                                 "VIEW_WITHOUT_LEASE",
-                                "a view that was opened after the lease had ended is read",
+                                "a lease read uses a view (an immutable image of the state) that was opened after the"
+                                        + " leader's lease had expired",
                                 "!mayAnswer.getAsBoolean() || ",
                                 "")
                         .foundBy(QUERIES + "a_view_that_was_opened_without_the_lease_is_not_read"),

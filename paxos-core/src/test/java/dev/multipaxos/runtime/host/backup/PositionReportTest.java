@@ -37,7 +37,7 @@ class PositionReportTest {
     }
 
     @Test
-    void a_replica_with_a_later_vote_is_not_idle() {
+    void a_replica_with_a_vote_after_its_last_chosen_slot_is_not_idle() {
         journal.record(new Record.Accepted(2, BALLOT, Value.NO_OP));
 
         assertThat(position()).isEqualTo(new GroupPosition(7, 1, 0));

@@ -120,7 +120,7 @@ class CatalogMachineTest {
     // ---- the upgrade
 
     @Test
-    void format_1_ignores_zones_roles_and_the_default_number_and_refuses_the_new_commands() {
+    void the_old_format_ignores_new_settings_and_refuses_new_commands() {
         join("a", "W");
 
         done(new Create("t", "g", 1, heard, true));
@@ -418,7 +418,7 @@ class CatalogMachineTest {
     }
 
     @Test
-    void a_host_with_full_replicas_cannot_become_a_witness_but_a_witness_can_become_a_full_host() {
+    void a_host_with_state_machines_cannot_become_a_witness_but_the_reverse_is_allowed() {
         bootstrap("a", "b", "C");
         create("g");
 
