@@ -32,8 +32,8 @@ interface Groups extends AutoCloseable {
     }
 
     /**
-     * Identifies a process. Ids start at 1. The initial members use the first three ports, and a new member uses the
-     * fourth port.
+     * Identifies a process. Ids start at 1. {@code ports} lists the ports of all processes in id order: three for the
+     * initial members, and a fourth for a member that is added later.
      */
     record Place(int id, List<Integer> ports, Path folder) {
         static final String LOOPBACK = "127.0.0.1";

@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/** Starts, queries and stops the processes of one system. Requests time out at the deadline set by {@link #allow}. */
+/**
+ * Starts, queries and stops the processes of one system under test. Requests to the processes time out at the deadline
+ * set by {@link #allow}.
+ */
 final class GroupsCluster implements AutoCloseable {
     private final GroupsSystem system;
     private final GroupsPlan plan;

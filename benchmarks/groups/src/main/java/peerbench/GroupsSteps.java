@@ -205,8 +205,8 @@ final class GroupsSteps {
 
     private void kill(Map<String, String> row) throws Exception {
         if (!system.isJRaft()) {
-            // Wait until every member has replayed its log after a restart. Otherwise the replay would count as
-            // election time.
+            // An earlier step may have restarted the members, so wait until each has replayed its log. Otherwise the
+            // replay would count as election time.
             cluster.askAll("touch " + Numbers.join(all.stream()));
             tally(row);
         }
@@ -219,7 +219,7 @@ final class GroupsSteps {
         untilChosen(orphans);
         watch.stop(row);
         put(row, "groups", orphans.size());
-        // The groups that lost a follower rather than their leader must also make progress.
+        // The groups in which the killed process was only a follower must also make progress.
         untilChosen(all);
     }
 

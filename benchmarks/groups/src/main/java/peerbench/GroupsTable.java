@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Prints a table for each step. The table shows each system's medians over the rounds, and compares them with the
- * medians of the {@code node} system.
+ * Prints a table for each benchmark step. The table shows each system's medians over the rounds, and compares them with
+ * the medians of the baseline, {@code node}, which runs a single group.
  */
 final class GroupsTable {
     static final String GAVE_UP = "gaveup";

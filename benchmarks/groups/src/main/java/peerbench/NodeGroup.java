@@ -9,8 +9,8 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 
 /**
- * Runs a single group on a {@link PaxosNode}, as the baseline. The node is configured to retain at most as much of the
- * log as a host retains.
+ * Runs a single group on a {@link PaxosNode}, as the baseline. For a fair comparison with a host, which runs many
+ * groups, the node is configured to retain no more of the log than a host does.
  */
 final class NodeGroup implements Groups {
     private final PaxosNode<Bytes, Long> node;

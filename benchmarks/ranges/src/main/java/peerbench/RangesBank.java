@@ -102,7 +102,7 @@ final class RangesBank implements Bank {
         }
     }
 
-    /** Writes a key outside the accounts table. */
+    /** Writes a key to a separate table, so that the accounts are not affected. */
     void put(long key) {
         notes.put(key, key);
     }

@@ -39,7 +39,7 @@ public final class BankRunner {
         System.exit(succeeded ? 0 : 1); // A client thread may still be waiting for a response.
     }
 
-    /** Starts each bank again in every round, and returns whether all measurements succeeded. */
+    /** Measures one bank at a time, with a fresh start in every round. Returns whether all measurements succeeded. */
     private static boolean runSeparately(Comparison comparison, BankPlan plan, Results results) {
         boolean succeeded = true;
         for (int round = 1; round <= plan.rounds(); round++) {

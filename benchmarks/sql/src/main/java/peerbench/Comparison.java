@@ -15,7 +15,8 @@ interface Comparison {
      * Creates, but does not start, the system that runs the bank workload. Its files go in the given directory. Each
      * option that this method recognizes is removed from {@code options}. Returns null if the system is unknown.
      *
-     * @param system the system's name, followed by {@code @topology} unless the topology is {@code procs}
+     * @param system the system's name, followed by {@code @topology} unless the topology (the layout of the
+     *     processes) is the default, {@code procs}
      */
     Bank bank(String system, Map<String, String> options, Path folder);
 

@@ -19,7 +19,7 @@ final class PaxosSqlProcesses {
         this.folder = folder;
     }
 
-    /** Starts the members from {@code firstId} to the last one. */
+    /** Starts each initial member whose id is at least {@code firstId}. */
     void start(int firstId, String... founders) throws IOException {
         for (int id = firstId; id <= founders.length; id++) {
             List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));

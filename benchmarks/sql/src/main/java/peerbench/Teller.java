@@ -49,7 +49,7 @@ final class Teller implements AutoCloseable {
         for (int conflicts = 0; ; conflicts++) {
             try {
                 if (conflicts > 0) {
-                    // This is inside the try block because the rollback can also fail with a Galera abort.
+                    // The rollback is inside the try block because it too can fail if Galera aborts the transaction.
                     connection.rollback();
                 }
                 boolean paid = tryTransfer(from, to, amount);

@@ -38,7 +38,7 @@ final class TogetherRun {
         this.results = results;
     }
 
-    /** Runs all rounds, and returns whether every bank completed them. A bank that fails leaves the run. */
+    /** Runs all rounds, and returns whether every bank completed them. A bank that fails is not measured again. */
     boolean run() {
         plan.banks().forEach(this::start);
         for (int round = 1; round <= plan.rounds(); round++) {

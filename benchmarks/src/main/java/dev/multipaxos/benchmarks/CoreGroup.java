@@ -24,7 +24,7 @@ public final class CoreGroup {
 
     /**
      * The number of slots that are proposed between two ticks. A tick is the protocol's unit of time. At 10 ms per
-     * tick, this corresponds to 6,400 slots per second.
+     * tick, this number corresponds to 6,400 slots per second.
      */
     private static final int SLOTS_PER_TICK = 64;
 

@@ -17,7 +17,10 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import peerbench.Keys;
 
-/** Stores each command in RocksDB in the cheapest way: one batch per call, without a write-ahead log or sessions. */
+/**
+ * Stores each command in RocksDB in the cheapest way: one write batch per {@link #apply} call, without a write-ahead
+ * log or client sessions.
+ */
 final class RocksTable {
     private final RocksDB db;
     private final WriteOptions withoutLog;

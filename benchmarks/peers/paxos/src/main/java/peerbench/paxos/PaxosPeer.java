@@ -170,9 +170,9 @@ public final class PaxosPeer implements Peer {
             }
 
             /**
-             * Returns the client's own limit on writes in flight, or a member's per-client limit if that limit is
-             * reached first. One client may use a quarter of a member's limit on pending bytes, and each command's
-             * header counts towards that quarter.
+             * Returns the maximum number of writes in flight. Two limits apply: the client has its own, and a member
+             * lets one client use only a quarter of the member's limit on pending bytes. Command headers count towards
+             * that quarter.
              */
             @Override
             public int openMax(int payload) {
@@ -180,8 +180,8 @@ public final class PaxosPeer implements Peer {
                 int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
                 return waiting < Limits.SESSION_WINDOW
                         ? (int) Math.min(own, waiting)
-                        // The member's limit is at least SESSION_WINDOW commands here, and the client never sends more
-                        // than that at a time.
+                        // The client never sends more than SESSION_WINDOW commands at a time, so it cannot exceed the
+                        // member's limit in this case.
                         : own;
             }
 

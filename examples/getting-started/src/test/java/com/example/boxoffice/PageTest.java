@@ -28,7 +28,7 @@ class PageTest {
     private static final int PRINTED = 3; // A @ClusterTest stops after this many failures.
     private static final long EVENTS = 5_000; // the default of @ClusterTest
 
-    /** Fails to restore the number of the last ticket. */
+    /** Has the deliberate bug: it does not restore the number of the last ticket from a snapshot. */
     private static final class Forgetful extends BoxOffice {
         @Override
         public void restore(InputStream in) throws IOException {

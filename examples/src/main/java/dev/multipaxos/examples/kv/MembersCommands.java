@@ -58,7 +58,8 @@ final class MembersCommands implements Callable<Integer> {
     /** The options and logic that all membership changes share. */
     static final class Change {
         private static final long POLL_MILLIS = 100;
-        // While the stage and the node stay the same, progress is printed at most once per this many polls.
+        // Progress is printed at most once per this many polls, unless the change reaches a new stage or starts waiting
+        // for a different node.
         private static final long POLLS_PER_LINE = 10;
 
         @Mixin

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class LockService implements StateMachine<Request, Reply> {
 
     /**
-     * How long a lock holder may assume that it still holds the lock after the cluster has confirmed this. The lease is
-     * far shorter than the session timeout.
+     * The lease: how long a lock holder may assume that it still holds the lock after each confirmation by the cluster.
+     * The lease is far shorter than the session timeout.
      */
     static final Duration LEASE = Duration.ofSeconds(10);
 
@@ -80,7 +80,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     public Reply query(Request request) {
         SortedMap<Long, Entry> all = all(request);
         return switch (request.kind()) {
-            // If nobody is in line, return the next number to be assigned, so that the reply never decreases.
+            // If nobody is in line, return the next number to be assigned, so that the numbers in successive replies
+            // never decrease.
             case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey());
             case NEXT -> Reply.of(free(all));
             default -> throw new IllegalArgumentException(request.kind() + " is a command, and no query");
@@ -89,8 +90,8 @@ public final class LockService implements StateMachine<Request, Reply> {
 
     /**
      * Uses the name of the line or queue as the topic of a request. After a command, the library re-evaluates only the
-     * watches that have the command's topic. A change to one lock therefore does not affect the clients that watch
-     * other locks.
+     * watched queries that have the command's topic. A change to one lock therefore does not affect the clients that
+     * watch other locks.
      */
     @Override
     public String topic(Request request) {
@@ -179,8 +180,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     @Override
     public void restore(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
-        // The snapshot may come from a backup that does not contain the current lock holders. Issue no tokens to new
-        // holders until the leases of those holders have ended.
+        // The snapshot may come from a backup that does not contain the current lock holders. Wait until their leases
+        // have ended before issuing tokens to new holders.
         tokensFromNanos = System.nanoTime() + LEASE.plusSeconds(1).toNanos();
         entries.clear();
         last = in.readLong();

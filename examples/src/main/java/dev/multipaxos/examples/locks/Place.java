@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
- * effectively never time out. After a timeout, the client would not know whether it has a place. It might have one
- * without using it, and that place would block all later waiters.
+ * effectively never time out, because after a timeout the client would not know whether it has a place. A place that
+ * the client did not know about would block all later waiters.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
 final class Place implements AutoCloseable {

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  * A response of the {@link LockService}.
  *
  * @param number the number of a place or an item, or 0 if there is none
- * @param item the item that was taken from a queue, or an empty string
+ * @param item the item that was taken from a queue, the fencing token if a query requested one, or an empty string
  */
 public record Reply(long number, String item) {
 

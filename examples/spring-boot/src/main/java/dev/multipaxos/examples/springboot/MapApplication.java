@@ -19,7 +19,7 @@ public class MapApplication {
         SpringApplication.run(MapApplication.class, args);
     }
 
-    /** Without codec beans, the starter would encode commands and results as JSON. */
+    /** Without codec beans, the library's Spring Boot starter would encode commands and results as JSON. */
     @Bean
     Codec<Change> commands() {
         return Change.CODEC;

@@ -21,7 +21,7 @@ final class ReplicatedMap implements StateMachine<Change, String> {
         return change.value() == null ? values.remove(change.key()) : values.put(change.key(), change.value());
     }
 
-    /** Called by {@link MapController} through the node's reader. */
+    /** Returns the key's value, or null. {@link MapController} calls this method through a {@code StateReader}. */
     @Nullable
     String get(String key) {
         return values.get(key);

@@ -111,8 +111,8 @@ public final class Verification {
     }
 
     /**
-     * {@return how many times the workload's writes took effect} This equals the store's revision if there were no
-     * other writes and no write was applied twice.
+     * {@return how many times the workload's writes took effect} This count equals the store's revision if there were
+     * no other writes and no write was applied twice.
      */
     public long applied() {
         return applied;

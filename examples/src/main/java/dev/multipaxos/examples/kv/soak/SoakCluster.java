@@ -45,7 +45,8 @@ final class SoakCluster implements AutoCloseable {
     private final Set<Integer> cutOff = new HashSet<>();
 
     /**
-     * Starts the proxies and writes the hosts files. Must run before this process resolves any host name.
+     * Starts the proxies and writes the hosts files. This process gets a hosts file too, so the constructor must run
+     * before the process resolves any host name.
      *
      * @param directory the directory for all files
      * @param founders the number of initial members, whose ids start at 1

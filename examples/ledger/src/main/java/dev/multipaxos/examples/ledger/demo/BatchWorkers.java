@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a task for consecutive batches of {@link Documents} on a few threads. A failed request is reported and retried.
- * A batch that has succeeded is never repeated, so a retry cannot hide a lost write. Thread-safe.
+ * A batch that has succeeded is never repeated, because writing it again would hide the loss of the first write.
+ * Thread-safe.
  */
 final class BatchWorkers implements AutoCloseable {
     private static final int THREADS = 4;

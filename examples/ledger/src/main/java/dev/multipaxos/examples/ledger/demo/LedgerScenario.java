@@ -58,7 +58,10 @@ final class LedgerScenario {
         }
     }
 
-    /** Kills a client and a leader together, so that a new leader must resolve the client's unfinished transactions. */
+    /**
+     * Kills a client and the leader of a range together, so that the range's new leader must resolve the client's
+     * unfinished transactions.
+     */
     private void killAndRestart() throws InterruptedException {
         int leader = conditionPoller.get(
                 "a leader of the hot account's range",

@@ -140,7 +140,7 @@ final class Processes implements AutoCloseable {
         }
     }
 
-    /** {@return whether a host has started since it was last killed} */
+    /** {@return whether the host's current process has reported that its startup is complete} */
     synchronized boolean serves(String host) {
         return read(get(host)).serves;
     }

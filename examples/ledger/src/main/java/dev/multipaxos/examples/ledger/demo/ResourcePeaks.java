@@ -46,7 +46,7 @@ final class ResourcePeaks {
         }
     }
 
-    /** {@return the size of a file or a directory tree} A file that is deleted meanwhile counts as empty. */
+    /** {@return the size of a file or a directory tree} A file that is deleted during the call counts as empty. */
     static long size(File file) {
         File[] children = file.listFiles();
         return children == null

@@ -22,8 +22,8 @@ record Setup(int hosts, int rate, long dataBytes) {
     }
 
     /**
-     * {@return the request rate at which a range splits} It is far below the capacity of a range, so that a few splits
-     * happen within seconds.
+     * {@return the request rate at which a range splits} This rate is far below the capacity of a range, so that a few
+     * splits happen within seconds.
      */
     int splitCallsPerSecond() {
         return Math.max(25, rate / 20);
@@ -31,7 +31,7 @@ record Setup(int hosts, int rate, long dataBytes) {
 
     /**
      * {@return how long the rate of {@link #splitCallsPerSecond} must last before a range splits} Every range may split
-     * once in this time, which doubles the number of ranges.
+     * once per such period, so the number of ranges can double in each period.
      */
     Duration splitAfter() {
         return Duration.ofSeconds(rate > 100 ? 6 : 1);
@@ -51,7 +51,7 @@ record Setup(int hosts, int rate, long dataBytes) {
                 // Use G1 for large data, because the serial collector can then pause for longer than the election
                 // timeout.
                 dataBytes >= 64 << 20 ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
-                // The optimizing compiler costs more than it saves in short-lived JVMs that share a few cores.
+                // In short-lived JVMs that share a few cores, the optimizing compiler uses more CPU time than it saves.
                 "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
                 "-XX:-UsePerfData",
                 "--enable-native-access=ALL-UNNAMED",

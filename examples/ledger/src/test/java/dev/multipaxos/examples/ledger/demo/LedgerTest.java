@@ -68,7 +68,7 @@ class LedgerTest {
         assertThat(tail.newLines()).isEmpty();
     }
 
-    /** Also checks that a declined transfer counts when the longest transfer is determined. */
+    /** Also checks that the longest transfer duration includes declined transfers. */
     @Test
     void a_declined_transfer_must_not_be_applied() {
         Tally tally = tally("BEGUN a", "DECLINED a 70", "BEGUN a", "ACKNOWLEDGED a 5");
