@@ -280,8 +280,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
      * called on any host. A move is rejected if the loss of one zone would then stop the group, or if half of the
-     * group's replicas would be on witnesses. When the group leaves the old host, the requests that are still pending
-     * there fail with {@link PaxosException.NodeStopped}.
+     * group's replicas would be on witnesses (hosts that vote but run no state machines). When the group leaves the old
+     * host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
      * @param to the host that receives the replica. It can be a host that does not run the group, a host that the group

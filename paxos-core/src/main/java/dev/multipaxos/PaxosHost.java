@@ -201,8 +201,8 @@ public final class PaxosHost implements AutoCloseable {
      * before this call and is not listed is an orphan: it belongs to no group, and can be deleted once it is closed.
      * With a {@link StoreFactory}, the host deletes orphans itself.
      *
-     * @return the numbers. The future fails with {@link PaxosException.Unavailable} if no majority of the hosts
-     *     confirms that the list is up to date
+     * @return the numbers of the stores. The future fails with {@link PaxosException.Unavailable} if no majority of the
+     *     hosts confirms that the list is up to date
      */
     public CompletableFuture<Set<Integer>> liveStores() {
         return call(HostCalls::liveStores);
@@ -286,9 +286,9 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Registers a meter for the host as a whole. The meter receives the fsyncs of the journal, and the {@link
-     * NodeListener} events of the catalog: changes of its leader, of the set of hosts, of the connections to them and
-     * of the free disk space.
+     * Registers a meter for the host as a whole. The meter receives the fsyncs of the journal, and the
+     * {@link NodeListener} events of the catalog. Those events report changes to the catalog's leader, the set of
+     * hosts, the connections to those hosts, and the free disk space.
      *
      * @param meter the meter, which must not block
      */
@@ -369,8 +369,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Configures a host. {@link #storage} and {@link #transport} are required. So is one of {@link #cluster},
-     * {@link #member} and {@link #join}, and so is either {@link #types} or {@link #witness}.
+     * Configures a host. {@link #storage} and {@link #transport} are required. You must also call one of
+     * {@link #cluster}, {@link #member} and {@link #join}, and either {@link #types} or {@link #witness}.
      */
     public static final class Builder {
 

@@ -578,11 +578,11 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets whether the protocol thread performs every fsync of the journal, instead of delegating to a separate
          * thread. The default is false.
          *
-         * @param forceOnLoop whether the protocol thread performs every fsync. An fsync on that thread saves two thread
-         *     switches. If false, the protocol thread calls fsync only when it is idle and the disk has been fast. At
-         *     all other times a separate thread calls fsync, so that a slow fsync does not delay heartbeats. Use true
-         *     only if every fsync takes much less time than the election timeout, {@link Timing#electionTimeout},
-         *     because an fsync that takes longer than the timeout causes an election
+         * @param forceOnLoop whether the protocol thread performs every fsync. An fsync on that thread avoids two
+         *     thread switches. If false, the protocol thread calls fsync only when it is idle and the disk has been
+         *     fast. At all other times a separate thread calls fsync, so that a slow fsync does not delay heartbeats.
+         *     Use true only if every fsync takes much less time than the election timeout,
+         *     {@link Timing#electionTimeout}, because an fsync that takes longer than the timeout causes an election
          * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {

@@ -78,8 +78,9 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
      * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
      *     the exception is logged and the listener still receives the next result. A failed query is also logged, and
      *     is retried with increasing backoff
-     * @return the watch. It {@linkplain Watch#ended ends} when it or the client is closed, or when its group does not
-     *     exist. It never continues with a later group of the same name
+     * @return the watch. The watch {@linkplain Watch#ended ends} when it is closed, when the client is closed, or when
+     *     its group does not exist. If the group is removed and another is created with the same name, the watch does
+     *     not continue with the new group
      * @throws IllegalArgumentException if the encoded query is larger than the client's {@code valueBytes}
      */
     Watch watch(C query, Consumer<? super R> listener);

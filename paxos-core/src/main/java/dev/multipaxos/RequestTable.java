@@ -67,7 +67,7 @@ public final class RequestTable<R> {
      * in every replay of the log.
      *
      * @param results encodes the stored results
-     * @param retention how long after the creation of its id an outcome is kept, in log time
+     * @param retention how long an outcome is kept, measured in log time from the creation of the request's id
      * @param capacity the maximum number of outcomes
      * @throws IllegalArgumentException if the retention or the capacity is not positive
      */

@@ -43,8 +43,9 @@ public interface StateMachine<C, R> {
         /**
          * {@return the session of the client or member that sent the command, or 0 for queries and timers} Timers and
          * {@link StateMachine#sessionEnded} are enabled only once all members support them (see
-         * {@link StateMachine#onTimer}). If the state machine uses either feature, this method returns 0 until then.
-         * The state machine thus never sees a session that could end without a call to {@code sessionEnded}.
+         * {@link StateMachine#onTimer}). If the state machine uses either feature, this method returns 0 until the
+         * features are enabled. The state machine thus never sees a session that could end without a call to
+         * {@code sessionEnded}.
          */
         default long session() {
             return 0;

@@ -44,12 +44,12 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
     }
 
     /**
-     * Evaluates the statuses of hosts that were just collected. Stopping a host is safe if three conditions hold.
-     * First, the catalog (the group that lists all other groups) meets the four conditions in the class description.
-     * Second, none of the host's groups is moving. Third, each of the host's groups keeps a majority of healthy
-     * replicas. A replica is healthy if it is running, knows its leader and has caught up. The check is conservative:
-     * groups that run on the same set of hosts are evaluated together, and a host counts toward their majority only if
-     * its replicas of all these groups are healthy.
+     * Evaluates statuses that were just collected from hosts. Stopping a host is safe if three conditions hold. First,
+     * the catalog (the group that lists all other groups) meets the four conditions in the class description. Second,
+     * none of the host's groups is moving. Third, each of the host's groups keeps a majority of healthy replicas. A
+     * replica is healthy if it is running, knows its leader and has caught up. The check is conservative: groups that
+     * run on the same set of hosts are evaluated together, and a host counts toward their majority only if its replicas
+     * of all these groups are healthy.
      *
      * @param statuses the status of each host that responded; the other hosts count as unavailable
      * @return the result, in which the members are the hosts

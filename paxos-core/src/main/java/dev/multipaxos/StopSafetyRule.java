@@ -97,9 +97,9 @@ final class StopSafetyRule {
     }
 
     /**
-     * Members that run an earlier library version do not report their quorum sizes. This method therefore considers
-     * only members that report the sizes and have the current member list, and takes the sizes from the most up-to-date
-     * of those members.
+     * Returns the current members and their quorums, or null if no member reports the quorum sizes. Members that run an
+     * earlier library version do not report their quorum sizes. This method therefore considers only members that
+     * report the sizes and have the current member list, and takes the sizes from the most up-to-date of those members.
      */
     private @Nullable Configuration configuration() {
         return responses.values().stream()

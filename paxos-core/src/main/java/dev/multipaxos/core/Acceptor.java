@@ -18,8 +18,8 @@ import java.util.List;
 final class Acceptor {
 
     /**
-     * The acceptor records in its journal up to which slot the log is chosen. While {@link Input.Defer} is on, it
-     * writes that record only after this many further slots have been chosen.
+     * The acceptor records in its journal up to which slot the log is chosen. While {@link Input.Defer} is on, the
+     * acceptor writes a new such record only after this many further slots have been chosen.
      */
     private static final int DEFERRED_SLOTS = 8;
 
@@ -200,10 +200,10 @@ final class Acceptor {
     }
 
     /**
-     * Returns whether a different value is chosen in the slot. A different value does not prove that the protocol has
-     * failed. A leader with an older ballot may still be sending a value that was never chosen. This node cannot rule
-     * that out, because a node that merely learned a chosen value does not know the ballot at which the value was
-     * chosen.
+     * Returns whether a value other than the given one is chosen in the slot. A different value does not prove that the
+     * protocol has failed. A leader with an older ballot may still be sending a value that was never chosen. This node
+     * cannot rule that out, because a node that merely learned a chosen value does not know the ballot at which the
+     * value was chosen.
      */
     private boolean isOtherwiseChosen(long slot, Value value) {
         return log.isChosen(slot) && !log.value(slot).equals(value);

@@ -132,9 +132,9 @@ final class Campaign {
 
     /**
      * Tells the other nodes how far the log is chosen, while this node is not allowed to campaign. A lagging member may
-     * not know that this node has become a member, and would then never ask it for a vote or for the missing slots.
-     * This method sends a pre-vote request, because that message carries the last chosen slot and changes no state of
-     * its receiver.
+     * not know that this node has become a member. Without this report, the lagging member would never ask this node
+     * for a vote or for the missing slots. This method sends a pre-vote request, because that message carries the last
+     * chosen slot and does not change the receiver's state.
      */
     private void revealProgress(Effects effects) {
         PreVote progress = new PreVote(election.nextBallot(acceptor.promised()), learner.chosenUpTo());

@@ -158,7 +158,8 @@ final class Compaction {
     }
 
     /**
-     * Given a prefix that all members hold, marks the part that this node has applied as cleared, and evicts that part.
+     * Handles the news that all members hold the slots up to {@code upTo}. Those slots that this node has applied are
+     * marked as cleared and are evicted.
      */
     void onCleared(long upTo) {
         clearedUpTo = Math.max(clearedUpTo, Math.min(upTo, learner.executed()));

@@ -68,8 +68,8 @@ final class Election {
      */
     private static final int REMEMBERED = 32;
     /**
-     * The number of recent elections that are tolerated before T starts to grow. This number of elections is normal
-     * after a leader fails, because two nodes may campaign at the same time.
+     * The number of recent elections that are tolerated before T starts to grow. That many elections are normal after a
+     * leader fails, because two nodes may campaign at the same time.
      */
     private static final int USUAL = 2;
 
@@ -273,9 +273,11 @@ final class Election {
         phase = Phase.LEADING;
         released = Ballot.ZERO;
         leader = ballot;
-        leaderTimeoutTicks = 0; // After stepping down, this node knows no leader.
+        // Forget the previous leader, so that this node knows no leader when it later steps down.
+        leaderTimeoutTicks = 0;
         attempt = 0;
-        heard |= members.bit(self); // The members whose promises elected this node also count as having responded.
+        // Add this node to the set, and keep the members that are already in it because they have sent promises.
+        heard |= members.bit(self);
         countdown = electionTicks();
         fetching = parameters.electionTicks();
         heartbeat = parameters.heartbeatTicks();
@@ -370,9 +372,9 @@ final class Election {
     }
 
     /**
-     * Returns whether the leader must step down. It must do so after a period of T without a response from a quorum, or
-     * without progress in fetching missing chosen values. Phase 1 of the next campaign then queries the members that
-     * are still alive.
+     * Returns whether the leader must step down. It must do so if no quorum has responded for a period of T, or if its
+     * fetch of missing chosen values has made no progress for that long. Phase 1 of the next campaign then queries the
+     * members that are still alive.
      */
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {

@@ -51,7 +51,7 @@ final class Proposer {
 
     /**
      * While at least this number of bytes is in flight, the leader sends no separate messages to announce chosen slots.
-     * Under such load, the members would spend a tenth of their time on those messages.
+     * Under such load, the members would otherwise spend a tenth of their time on those messages.
      */
     private static final long BUSY_BYTES = 8 << 10;
 

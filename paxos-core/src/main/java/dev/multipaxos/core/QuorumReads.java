@@ -8,10 +8,10 @@ import java.util.ListIterator;
 
 /**
  * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node queries
- * the voters of its next slot. Each voter responds with the highest slot in which it has accepted or learned a value.
- * The node waits for responses from a phase-1 quorum. Any command that was acknowledged before the read began was
- * accepted by a phase-2 quorum, and the two quorums intersect. Therefore the command's slot is at or below the highest
- * reported slot. The read runs after the highest reported slot has been executed.
+ * the voters of the next slot that it will execute. Each voter responds with the highest slot in which it has accepted
+ * or learned a value. The node waits for responses from a phase-1 quorum. Any command that was acknowledged before the
+ * read began was accepted by a phase-2 quorum, and the two quorums intersect. Therefore the command's slot is at or
+ * below the highest reported slot. The read runs after the highest reported slot has been executed.
  *
  * <p>The slot that follows the highest reported slot may have different voters, and only those voters can confirm that
  * their slot is empty. In that case the node repeats the query with the new voters, as often as necessary. A read that

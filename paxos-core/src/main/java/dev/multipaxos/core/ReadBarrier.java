@@ -7,9 +7,10 @@ import java.util.List;
 
 /**
  * Serves linearizable reads by confirming leadership ({@code docs/internals/protocol.md} §9). The leader first records
- * the end of its chosen prefix. <i>Then</i> each member of a phase-2 quorum confirms that it has promised no ballot
- * higher than the leader's. This exchange is called a round. One round serves all reads that are waiting when the round
- * begins, and several rounds can be in flight. A response to a round also confirms all earlier rounds.
+ * the end of its chosen prefix (its commit index). <i>Then</i> each member of a phase-2 quorum confirms that it has
+ * promised no ballot higher than the leader's. This exchange is called a round. One round serves all reads that are
+ * waiting when the round begins, and several rounds can be in flight. A response to a round also confirms all earlier
+ * rounds.
  */
 final class ReadBarrier {
 

@@ -1,7 +1,7 @@
 package dev.multipaxos.core;
 
 /**
- * A record of an acceptor's journal (write-ahead log). After a restart, records are read in the order in which they
+ * One record in an acceptor's journal (write-ahead log). After a restart, records are read in the order in which they
  * were written.
  *
  * @see Replay

@@ -137,8 +137,8 @@ final class Recovery {
     }
 
     /**
-     * Raises the highest reported slot to the given slot. This is needed when this node learns that the slot is chosen
-     * from a message other than a promise.
+     * Raises the highest reported slot to the given slot. This is needed when a message other than a promise tells this
+     * node that the slot is chosen.
      */
     void raiseTop(long slot) {
         top = Math.max(top, slot);

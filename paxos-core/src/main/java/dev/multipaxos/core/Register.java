@@ -60,7 +60,8 @@ public record Register(
     }
 
     /**
-     * Returns the configuration that votes on a slot after this register's prefix.
+     * Returns the configuration that votes on a slot. The slot must come after the prefix of the log from which this
+     * state was computed.
      *
      * @param slot the slot
      * @param alpha the pipeline window, in slots

@@ -143,7 +143,8 @@ public final class Replay {
 
     private void onAccepted(Record.Accepted vote) {
         if (vote.slot() <= base) {
-            return; // A later leader proposed the chosen value again.
+            // The slot is already chosen. This vote exists because a later leader proposed the chosen value again.
+            return;
         }
         Entry held = entries.get(vote.slot());
         boolean chosen = held != null && held.chosen();

@@ -179,8 +179,8 @@ final class ReplicatedLog {
     }
 
     /**
-     * Returns the slots in memory as the journal records them. An entry is marked as chosen only if a {@link
-     * Record.Chosen} was written for it.
+     * Returns the slots in memory, in the state that the journal has recorded for them. An entry is marked as chosen
+     * only if a {@link Record.Chosen} was written for it.
      */
     List<Entry> durableEntries() {
         List<Entry> entries = new ArrayList<>();

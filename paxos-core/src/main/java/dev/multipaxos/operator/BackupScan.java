@@ -76,7 +76,8 @@ final class BackupScan {
     private long position;
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
-    // Whether the list of groups is final, because the scan has reached a change to it after the requested time.
+    // Whether the list of groups is final, because the scan has reached a change to the list that was made after the
+    // requested time.
     private boolean isListingFinal;
     private boolean isListingTooNew; // Whether the full backup's list of groups is newer than the requested time.
     private String unknownListing = "";
@@ -144,7 +145,7 @@ final class BackupScan {
         }
     }
 
-    /** {@return the group, unless it is unknown or needs no more data} */
+    /** {@return the group; null if the group is unknown or needs no more data} */
     private @Nullable Found open(int id) {
         Found group = groups.get(id);
         return group == null || group.isCutOff || group.end.isReached() ? null : group;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;
 
-    /** Prepares a backup. It is called on the owner's thread. */
+    /** Prepares a backup. Called on the thread of the {@code LogCopy}. */
     interface Tasks {
         BackupWriter begin() throws IOException;
     }

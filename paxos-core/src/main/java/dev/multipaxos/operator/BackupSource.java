@@ -151,8 +151,8 @@ final class BackupSource implements RestoreSource {
      */
     static String progressProblem(BackupDirectory directory, @Nullable FileCheck progress, BackupHeader backup)
             throws IOException {
-        // Earlier versions wrote no progress record. They did not support encryption, so only unencrypted logs may lack
-        // the record.
+        // Earlier versions wrote no progress record. Those versions did not support encryption, so the record is
+        // required only if the backup is encrypted.
         if (progress == null) {
             return backup.keyId().isEmpty() || directory.logs().isEmpty()
                     ? ""

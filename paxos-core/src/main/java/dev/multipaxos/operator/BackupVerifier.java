@@ -149,8 +149,8 @@ final class BackupVerifier {
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // Each range of restorable slots starts at the slot of a full backup. The log in one range therefore only
-            // has to reach the slot before the next range. The log also need not go beyond "expected", the last slot
+            // Compute the slot that the log of this range must reach. The next range starts with a full backup, so this
+            // log need only reach the slot before that range. The log also need not go beyond "expected", the last slot
             // that is known to have been copied.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;

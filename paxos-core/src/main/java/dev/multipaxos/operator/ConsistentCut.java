@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Extends a full backup to a state that all groups had at one moment, as if the cluster had crashed at that moment.
+ * Adds each group's log to a full backup, until the backup shows a state that all groups had at one moment. The result
+ * is the same as if the cluster had crashed at that moment.
  *
  * <p>The logs are copied in rounds. In each round, a quorum of every group confirms the current end of the group's log,
  * and the log is copied up to that slot. If a round adds no commands, the backup shows the state at the start of that

@@ -186,7 +186,8 @@ final class GroupCursor {
     }
 
     /**
-     * Gives up a request that will probably get no response, because its replica has stopped or its host hangs.
+     * Decides whether to give up a request. A request is given up if it will probably get no response, because the
+     * replica has stopped or the replica's host hangs.
      *
      * @param isBrief whether a healthy host responds to such a request within a few seconds
      * @return whether the request has failed, so that the caller must forget it

@@ -23,14 +23,17 @@ import org.jspecify.annotations.Nullable;
  * ({@link #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
  */
 final class HostConnections {
-    /** Half of the default size of a host's queue for one client. */
+    /**
+     * The maximum total size of the responses that are expected from one host. This is half of the default size of a
+     * host's queue for one client.
+     */
     private static final int WINDOW_BYTES = 4 << 20;
 
     private static final int RESPONSE_BYTES_MIN = 4 << 10;
 
     /**
-     * The maximum number of concurrent requests to a host when there is no shared connection, so that each request
-     * opens its own.
+     * The maximum number of concurrent requests to a host when there is no shared connection. In that case, each
+     * request opens its own connection.
      */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 

@@ -60,7 +60,8 @@ final class HostCopier {
     // The catalog's header in the last BackupEntry.Listing that was written.
     private SnapshotPart.@Nullable Header listed;
     private List<HostEntry> listedHosts = List.of();
-    private long listedMillis; // The time up to which an earlier copier has listed the groups.
+    // If this copier continues an existing backup, the time up to which that backup's list of groups is complete.
+    private long listedMillis;
     private boolean copiesGroups;
     private boolean startsWithSnapshots = true;
     private int turn; // The id of the group that sends the first request of the next step.
@@ -83,7 +84,10 @@ final class HostCopier {
                 new GroupCursor(BootstrapConfig.CATALOG, "", probe.requests(), 0, 0), new CatalogSink(), true);
     }
 
-    /** Continues after the entries of an earlier copier. Groups are then copied from their logs where possible. */
+    /**
+     * Continues an existing backup. Where possible, the copier then fetches only the logs of the groups, and no
+     * snapshots.
+     */
     void resume(HostBackupSource earlier) {
         startsWithSnapshots = false;
         copiesGroups = true;

@@ -225,8 +225,8 @@ final class HostLogCopy {
     }
 
     /**
-     * Records that the directory has every command acknowledged before the round began. If a group's copy is not yet
-     * known to be that complete, the group is listed as an exception, in a {@link BackupEntry.Behind} entry.
+     * Records that the directory has every command acknowledged before the round began. A {@link BackupEntry.Behind}
+     * entry lists the groups for which this is not yet known to be true.
      */
     private void commit(HostCopier copier, long begunMillis) throws IOException {
         Map<Integer, Long> lagging = new HashMap<>();

@@ -86,8 +86,8 @@ final class HostSurvivors implements HostSource {
     }
 
     /**
-     * {@return whether the catalog of {@code host} knows {@code other} by a different storage id than it actually has}
-     * If so, the two directories come from different clusters.
+     * {@return whether the catalog of {@code host} records a storage id for {@code other} that differs from the actual
+     * storage id of {@code other}} If so, the two directories come from different clusters.
      */
     private static boolean disowns(Host host, Host other) {
         HostEntry known = host.catalog().catalog().host(other.source().node());
@@ -107,11 +107,12 @@ final class HostSurvivors implements HostSource {
     private Group recover(GroupEntry entry) throws IOException {
         List<Replica> replicas = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        // The number of surviving replicas that are still current, according to the catalog of the best survivor.
+        // The number of surviving replicas that the best surviving catalog still lists for this group.
         int current = 0;
         for (Host host : hosts) {
             int id = host.source().node();
-            // A host that missed a move still has its old replica, which is better than none.
+            // Use this host's own catalog. If the host missed a move of the group, it still has its old replica, which
+            // is better than none.
             GroupEntry known = host.catalog().catalog().group(entry.id());
             Placement own = known == null ? null : known.on(id);
             try {

@@ -82,7 +82,10 @@ final class LogFileWriter implements Closeable {
         return missing.isPresent();
     }
 
-    /** Closes the current file after a new backup has replaced all files so far. */
+    /**
+     * Closes the current file, and forgets the files written so far. Called when a restore will start from a new
+     * backup, and so no longer needs those files.
+     */
     void startOver() throws IOException {
         written.clear();
         close();

@@ -34,9 +34,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to individual members. A request to a node or to the catalog of a host has its own connection, and the
- * requests to a host's groups share one. Futures fail with {@link PaxosException.Unavailable}, whose message begins
- * with the member's address. Any thread may call the methods.
+ * Sends requests to individual members. A request to a standalone node or to the catalog of a host has its own
+ * connection. The requests to a host's other groups share one connection. Futures fail with
+ * {@link PaxosException.Unavailable}, whose message begins with the member's address. Any thread may call the methods.
  *
  * @param transport the transport that connects to the members
  * @param hosts the connections for requests that only hosts serve
@@ -99,11 +99,12 @@ record MemberRequests(
     }
 
     /**
-     * Tells the new leader of a hosted group that an operator has chosen it, so that its host does not rebalance the
-     * group soon. The notice is sent as a request to the leader to transfer leadership to itself.
+     * Tells the new leader of a hosted group that an operator has chosen it, so that the leader's host does not soon
+     * move the leadership again to balance the load. The notice takes the form of a leadership transfer request whose
+     * target is the leader itself.
      *
      * @param member the address of any member
-     * @return the leader. The transfer has succeeded even if the notice is lost, so the future does not fail
+     * @return the leader. The operator's transfer has succeeded even if the notice is lost, so the future does not fail
      */
     CompletableFuture<Integer> pin(String member, int leader) {
         if (name == null) {

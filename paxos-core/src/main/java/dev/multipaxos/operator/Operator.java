@@ -213,8 +213,8 @@ public final class Operator implements AutoCloseable {
      *
      * @param host the host's address, as {@code host:port}
      * @param period how long the host stays drained, at most a year; zero ends an earlier drain
-     * @return a future that completes when the host has begun. It fails with {@link PaxosException.Unavailable} if the
-     *     host does not respond or denies the request
+     * @return a future that completes when the host has begun the transfers. It fails with
+     *     {@link PaxosException.Unavailable} if the host does not respond or denies the request
      * @throws IllegalArgumentException if the period is negative or too long
      */
     public CompletableFuture<Void> drain(String host, Duration period) {

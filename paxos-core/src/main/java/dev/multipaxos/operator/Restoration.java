@@ -48,7 +48,8 @@ public final class Restoration implements AutoCloseable {
 
     private final @Nullable Selector selector; // Null for a cluster of nodes.
     private RestorePlan plan;
-    private boolean needsSelection; // Whether a slot was specified for several groups.
+    // Whether the caller has specified a slot, but has not yet selected the group to which the slot refers.
+    private boolean needsSelection;
     private boolean keepsSessions = true;
     private boolean allowsIncomplete;
     private boolean allowsInconsistent;

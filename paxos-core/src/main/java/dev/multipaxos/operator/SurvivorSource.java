@@ -114,7 +114,7 @@ final class SurvivorSource implements RestoreSource {
         return extent;
     }
 
-    /** {@return a time up to which this replica has the log} */
+    /** {@return a lower bound on the log time at the last slot that can be restored from this replica} */
     long timeMillis() {
         return timeMillis;
     }

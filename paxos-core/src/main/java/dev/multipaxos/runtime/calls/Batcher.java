@@ -71,7 +71,7 @@ public final class Batcher {
 
     private long waitingBytes;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
-    // When the clocks were last read. The initial value 0 may lie in the future, because nanoTime can be negative.
+    // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
     private long clockReadNanos;
 
     /**
@@ -163,8 +163,8 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            // A timer is due, but it fires only in a batch. No command is waiting, so request a batch just for the
-            // timer.
+            // A timer of the state machine is due, but timers fire only when a batch is executed. No command is
+            // waiting, so request a batch just for the timer.
             clock.sessionRefresh().advanceTime();
             proposed = renewSessions(driver);
         }
@@ -318,8 +318,8 @@ public final class Batcher {
 
     /**
      * Sets a limit on the slots in flight. Once the limit is reached, only full batches are proposed. With a limit of
-     * 0, that is always the case. A host lowers the limit while other groups keep the disk and network busy. Under such
-     * a load, proposing earlier gains nothing and only makes the batches smaller.
+     * 0, a batch is never proposed before it is full. A host lowers the limit while other groups keep the disk and
+     * network busy. Under such a load, proposing earlier gains nothing and only makes the batches smaller.
      */
     public void limitSlotsInFlight(int most) {
         slotsInFlightMax = most;

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the application's callbacks when the event loop completes a call. The callbacks are the stages that the
  * application has chained to the call's future. The callbacks run in order on a separate thread. If a callback blocks
- * for more than a moment, another thread runs the remaining callbacks. The threads exist only while there is work
+ * for more than a moment, another thread runs the remaining callbacks. These threads exist only while there is work
  * ({@code docs/decisions/0031}).
  *
  * <p>Until {@link #begin} is called, each callback runs on the thread that submits it. A node that has no threads of

@@ -89,7 +89,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
      * Updates the progress from the log.
      *
      * @param register the current membership state
-     * @param governed whether the last change is in effect
+     * @param governed whether the last membership change has taken effect
      */
     public void read(Register register, boolean governed) {
         long slot = register.slotOf(id);
@@ -105,7 +105,10 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         }
     }
 
-    /** Records that the request cannot be sent yet. {@code node} is the cause, for example an unreachable leader. */
+    /**
+     * Records that the request cannot be sent yet. {@code node} is the node that causes the delay, for example an
+     * unreachable leader.
+     */
     public void waits(int node, String why) {
         if (progress.stage() == Stage.WAITING) {
             progress = new MembershipChange.Progress(Stage.WAITING, node, 0, why);

@@ -52,7 +52,7 @@ final class ClientQueries {
 
     /**
      * The interval at which a client repeats a watch query (a query that waits for its result to change). The
-     * repetition lets the client detect that the member is partitioned from the cluster.
+     * repetition lets the client notice if this member is partitioned from the cluster.
      */
     private static final long WATCH_NANOS = 5_000_000_000L;
 

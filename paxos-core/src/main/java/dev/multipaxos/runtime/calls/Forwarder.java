@@ -171,8 +171,8 @@ public final class Forwarder {
     }
 
     /**
-     * The member that forwarded a frame. If the batcher drops commands, the member is notified only if those commands
-     * are the entire frame.
+     * The member that forwarded a frame. If the batcher drops commands, the member is notified only if the dropped
+     * commands make up the entire frame.
      */
     private final class Origin implements Batcher.Origin {
         private final int from;

@@ -33,7 +33,8 @@ public final class LocalAdmission {
     }
 
     /**
-     * Ignores the outcome for the commands that still wait for a decision, because they are resent to the new leader.
+     * Causes the state machine's decisions to be ignored for all commands that are still waiting for one. Those
+     * commands are resent to the new leader instead.
      */
     public void leaderChanged() {
         leaderChanges++;

@@ -186,8 +186,8 @@ public final class PendingProposals {
     /**
      * Records that a command was not executed because it reached the log before its predecessor.
      *
-     * @param sentFloor the session's floor when the command was sent. If it is below {@link #resentFrom}, the command
-     *     has been resent since
+     * @param sentFloor the session's floor when the command was sent. If this floor is below {@link #resentFrom}, the
+     *     command has already been resent, and the report is ignored
      */
     void onDeferred(long inSession, long sequence, long sentFloor) {
         if (inSession == session.id() && sentFloor >= resentFrom) {

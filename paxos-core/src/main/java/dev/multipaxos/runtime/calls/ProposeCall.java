@@ -170,8 +170,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Records that the leader that received the forwarded command will never propose it. Another leader may still
-     * propose it.
+     * Records that a leader has received the forwarded command and will never propose it. Another leader may still
+     * propose the command.
      */
     void copyRefused() {
         submissions--;

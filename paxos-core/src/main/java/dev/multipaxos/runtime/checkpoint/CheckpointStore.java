@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the snapshots of a {@link CheckpointStateMachine}. Such a snapshot, called a checkpoint, is a directory of hard
  * links to the files of the state machine's storage engine. The state machine recovers from its own store, so a
- * checkpoint exists only for other members and backups. The links keep files on the disk that the engine would
- * otherwise delete, so a checkpoint is deleted soon after its last use. The node's storage may also hold an ordinary
- * snapshot file, for example after a backup was restored. This class serves such files too.
+ * checkpoint exists only for other members and backups. While the links exist, files that the engine has deleted still
+ * take up disk space. A checkpoint is therefore deleted soon after its last use. The node's storage may also hold an
+ * ordinary snapshot file, for example after a backup was restored. This class serves such files too.
  *
- * <p>Thread-safe. Files are deleted on the transfer thread, and never under the lock, which the event loop also takes.
+ * <p>Thread-safe. Files are deleted on the transfer thread, and never while this object's lock is held, because the
+ * event loop also takes that lock.
  */
 public final class CheckpointStore implements SnapshotStore {
     /** How long a checkpoint without readers is kept after it was created or last offered to a member. */

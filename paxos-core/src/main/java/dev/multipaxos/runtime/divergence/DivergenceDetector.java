@@ -137,8 +137,8 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Called after a snapshot is restored, to forget that this node has agreed with the majority. A differing digest
-     * stops the node only if the node has agreed before. That agreement no longer counts, because a restore, like a
+     * Called after a snapshot is restored. A digest that differs from the majority's stops this node only if an earlier
+     * digest of this node matched the majority's. This method forgets such earlier matches, because a restore, like a
      * restart, may change the order in which the same state is encoded.
      */
     public void restored() {

@@ -73,8 +73,9 @@ public interface Environment {
     int digestMarks();
 
     /**
-     * {@return a number that keeps this member's session distinct from the sessions of earlier members} A host may
-     * leave a group and rejoin it as a new member, on the same storage and without restarting.
+     * {@return a number that keeps this member's session distinct from the sessions of earlier members} The number is
+     * needed because a host may leave a group and rejoin it as a new member, on the same storage and without
+     * restarting.
      */
     long sessionSeed();
 
