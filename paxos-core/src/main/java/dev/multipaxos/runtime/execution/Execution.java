@@ -219,8 +219,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return the given session entries, plus any entries for the feature levels, the cluster's identity and the
-     * membership that the store does not hold yet}
+     * {@return the entries to write to the state machine's store for a slot} These are the given session entries, plus
+     * the feature levels, the cluster's identity and the membership if the store does not hold them yet.
      */
     private List<DurableStateMachine.Entry> entries(long slot, List<DurableStateMachine.Entry> ofSessions) {
         boolean levelsChanged = !levels.areStored();
@@ -431,8 +431,8 @@ public final class Execution<C, R> implements SlotExecution {
     private Snapshot snapshot(long slot) {
         Snapshot snapshot = stateMachine.snapshot();
         // A checkpoint (a snapshot made of the store's files) lets the journal be trimmed up to this slot, but a
-        // restart deletes the checkpoint. Only the state machine's own store then has the slot, so the store must have
-        // made the slot durable.
+        // restart deletes the checkpoint. The node can then recover the slot only from the state machine's own store,
+        // so the slot must already be durable there.
         if (snapshot instanceof CapturedCheckpoint checkpoint
                 && durable instanceof CheckpointStateMachine
                 && durableSlot() < slot) {

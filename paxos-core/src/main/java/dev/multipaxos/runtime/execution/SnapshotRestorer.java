@@ -38,9 +38,9 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     public record Restored(SnapshotPart.Header header, long unreadBytes) {}
 
     /**
-     * Checks and restores a snapshot, and then promotes it. A new snapshot is unverified at first, and may still be
-     * discarded; promotion makes it a regular snapshot, which is kept. The restored snapshot must be kept, because the
-     * log may lack the slots that it covers.
+     * Checks and restores a snapshot, and then promotes it. A new snapshot is unverified and may still be discarded.
+     * Promotion marks it as verified, so that it is kept. That is necessary after a restore, because the log may lack
+     * the slots that the snapshot covers.
      *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was

@@ -25,7 +25,7 @@ public final class StateIdentity {
     private final GroupMetadata metadata;
 
     /**
-     * Creates the tracker. It also stores the group's metadata, in the same store entry as the binding. A separate
+     * Creates the tracker. The tracker writes the group's metadata to the same store entry as the binding. A separate
      * entry is not possible, because earlier library versions reject a store that has unknown entries.
      */
     StateIdentity(GroupMetadata metadata) {
@@ -83,9 +83,9 @@ public final class StateIdentity {
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
         } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
-            // The instance id is determined when the cluster's first session is opened. That had not happened when the
-            // binding was written, but an earlier library version has applied further slots since, and one of them may
-            // have opened the session.
+            // The cluster's first session determines the instance id. The binding was written before any session was
+            // opened. Afterwards, an earlier library version applied more slots without updating the binding. One of
+            // those slots may have opened the first session, so the id is unknown.
             instanceId = InstanceId.UNKNOWN;
         } else {
             instanceId = binding.instanceId();

@@ -56,8 +56,8 @@ final class AdminService implements AdminHandler {
 
     private static final int CALLS_MAX = 16;
     /**
-     * The maximum number of slots in one response to a request for the log. This limit is needed because the byte limit
-     * does not count the headers of the values.
+     * The maximum number of slots in one response to a request for the log. The response's size in bytes is limited too
+     * (see {@link #SHARE}), but that limit does not count the header of each value.
      */
     private static final int SLOTS_MAX = 8_192;
     /**
@@ -172,7 +172,7 @@ final class AdminService implements AdminHandler {
     }
 
     private Operated snapshotPending(Operate asked) {
-        // Add 1, because 0 means that a member runs an earlier version, which reports no progress.
+        // Add 1, because the value 0 is reserved for earlier library versions, which do not report their progress.
         long progress = parts.snapshots().writes() + 1;
         return new Operated(
                 asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));

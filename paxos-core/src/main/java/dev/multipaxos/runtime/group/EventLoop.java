@@ -225,8 +225,8 @@ public final class EventLoop {
 
     /**
      * Returns whether a read may ask a quorum of members instead of the leader. This node must already be allowed to
-     * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support the
-     * request. Earlier library versions do not support it.
+     * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support such
+     * reads, which earlier library versions do not.
      */
     private boolean mayAskMembers() {
         return mayRunProtocol()

@@ -226,7 +226,8 @@ public final class GroupAssembly {
         snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
         transfers = transfers(wiring, snapshotStore);
         if (settings.stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {
-            // Delete the snapshot files that the store already covers, such as the snapshot of a restored backup.
+            // Delete the snapshot files whose slots are already durable in the state machine's own store, such as the
+            // snapshot of a restored backup.
             transfers.discardBefore(machine.durableSlot() + 1);
         }
         reader = new LogReader(

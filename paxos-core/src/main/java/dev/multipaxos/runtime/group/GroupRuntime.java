@@ -529,10 +529,9 @@ public final class GroupRuntime<C, R> {
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
-        // The change feed reads commands from the votes in the journal, but a vote is known to hold the chosen value
-        // only up to the slot that the journal records as chosen. Bring that record up to date. Otherwise, if a
-        // snapshot or the state machine's store were ahead of the record, the next start could not trust the votes in
-        // between.
+        // Record in the journal up to which slot the log is chosen. The change feed reads commands from the votes in
+        // the journal, and only the votes up to that slot are known to hold chosen values. With an outdated record, the
+        // node could restart from a snapshot or store at a later slot, and could not trust the votes in between.
         if (hasCursors()
                 && Objects.requireNonNull(ending.get()).cause() == null
                 && !replica().isRebuilding()) {

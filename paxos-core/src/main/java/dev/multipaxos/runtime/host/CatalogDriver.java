@@ -160,7 +160,9 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
-    /** {@return the problems with where the groups run, such as too few replicas} Any thread may call this. */
+    /**
+     * {@return the problems with the placement of groups on hosts, such as too few replicas} Any thread may call this.
+     */
     List<String> placementProblems() {
         return placement.problems();
     }

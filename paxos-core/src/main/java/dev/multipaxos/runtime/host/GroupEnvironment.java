@@ -135,9 +135,9 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Derives the seed from the member id, because a host may be removed from a group and added again as a different
-     * member, without restarting. The new member executes the slot that opened the old member's session, and must not
-     * mistake that session for its own.
+     * Derives the seed for the member's session from the member id. The seed must differ between members, because a
+     * host may be removed from a group and added again as a different member, without restarting. The new member
+     * executes the slot that opened the old member's session, and must not mistake that session for its own.
      */
     @Override
     public long sessionSeed() {

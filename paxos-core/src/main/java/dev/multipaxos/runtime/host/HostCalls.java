@@ -379,7 +379,10 @@ public final class HostCalls {
         return Duration.ofNanos(Math.max(1, deadlineNanos - host.time().nanoTime()));
     }
 
-    /** Waits for a group to open. At most as many calls may wait for the group as could be pending once it runs. */
+    /**
+     * Waits for a group to open. The limit on waiting calls is the same as the limit on the pending calls of a running
+     * group.
+     */
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());
         CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most

@@ -318,10 +318,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
-     * it can miss a brief shortage that a group has seen. The loop would then see no change to report, and the group
-     * would never learn that the shortage has ended. If the group's level differs from the loop's, the loop therefore
-     * sends the group the current level.
+     * Records the level of free disk space that a group has seen. If the loop last saw a different level, it later
+     * sends the group the current level. This is needed because the loop checks the space only once per heartbeat, and
+     * can miss a brief shortage that the group has seen. The loop would then have no change to report, and the group
+     * would never learn that the shortage has ended.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;

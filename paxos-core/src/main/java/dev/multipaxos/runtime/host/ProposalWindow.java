@@ -27,9 +27,9 @@ final class ProposalWindow {
     private static final int PLACES = 32;
 
     /**
-     * The commit latency for which the initial window is sized. Suppose that even the fastest slot takes N times as
-     * long, although the loop is mostly idle. The cause is then the network or the disk, and not the CPU. In that case
-     * the window may grow to N times its initial size, so that it does not limit the rate of slots.
+     * The commit latency for which the initial window is sized. Suppose that even the fastest slot takes N times this
+     * latency to be chosen, although the loop is mostly idle. The cause is then the network or the disk, and not the
+     * CPU. In that case the window may grow to N times its initial size, so that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 3_000_000;
 

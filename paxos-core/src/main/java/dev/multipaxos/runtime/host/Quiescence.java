@@ -152,8 +152,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} It can if ticks would have no effect for now. They can matter
-     * again only after a message or a claim has arrived, or a host's state has changed.
+     * {@return whether the replica can go without ticks} That is the case if ticks would have no effect until a message
+     * or a claim arrives, or a host's state changes.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);
@@ -162,7 +162,8 @@ final class Quiescence {
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
         // A witness that waits for a snapshot must stay awake, because only an awake group repeats the request. The
-        // exception is a snapshot of a slot that is not chosen yet, which no member can have.
+        // witness need not stay awake if the snapshot's slot is not chosen yet, because no member can have such a
+        // snapshot.
         long missing = node.snapshots().missing();
         boolean awaitsSnapshot = missing > 0 && missing <= replica.chosenUpTo();
         return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard) && !awaitsSnapshot;
@@ -230,8 +231,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the reachable members form a quorum} {@code without} is the host of a possible leader, or 0.
-     * Other members that can reach that host are not counted.
+     * {@return whether the reachable members form a quorum} If {@code without} is not 0, it is a host that may still
+     * lead the group. Other members that can reach that host are not counted, because they would reject an election.
      */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();

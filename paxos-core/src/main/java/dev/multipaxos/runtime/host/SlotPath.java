@@ -267,8 +267,8 @@ final class SlotPath implements ProposalWindow.Group {
     }
 
     /**
-     * Passes a vote to the protocol, unless no slot is in flight and the vote reports no newly chosen slot. Dropping
-     * such a late vote is safe, because the protocol tolerates the loss of any message.
+     * Passes a vote to the protocol if a slot is in flight, or if the vote reports a newly chosen slot. Any other vote
+     * is late, and is dropped. That is safe, because the protocol tolerates the loss of any message.
      */
     private boolean onVote(Envelope envelope, Message.Accepted vote) {
         if (replica.slotsInFlight() > 0 || vote.chosenUpTo() > replica.chosenUpTo()) {

@@ -10,7 +10,7 @@ public interface JournalEvents {
     /** Reports that a runtime record (a journal record that is not part of the protocol) has become durable. */
     void onNoted(RuntimeRecord record);
 
-    /** Reports that the storage has durably recorded why it must not participate in the cluster again. */
+    /** Reports that the storage has durably recorded why the other members permanently refuse this data directory. */
     void onRefusalKept(StorageRefused refused);
 
     /** Reports the values that were read for a lagging member. */

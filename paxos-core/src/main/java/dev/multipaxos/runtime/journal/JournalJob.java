@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Drives the journal writes. Tasks from the event loop are queued here and passed to the {@link JournalWriter} in one
  * batch. The tasks normally run on a dedicated journal thread, so that the loop continues during an fsync. If the loop
- * has no other work and the disk has been fast, the tasks run on the loop instead. This saves two thread handoffs
+ * has no other work and the disk has been fast, the tasks run on the loop instead. This avoids two thread handoffs
  * ({@code docs/decisions/0028}).
  *
  * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, {@link #sync(long)} returns

@@ -27,16 +27,16 @@ public final class JournalMetadata {
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private long installed;
-    // The recorded storage ids of the peers. They are kept by cluster, because correcting the bootstrap configuration
-    // bootstraps this data directory again, with another cluster id.
+    // The recorded storage ids of the peers. They are kept by cluster, because one data directory can have had several
+    // cluster ids: if its bootstrap configuration is corrected, it is bootstrapped again with a new id.
     private final Map<Peer, PeerStorageRecord> pinned = new TreeMap<>();
     private @Nullable BootstrapConfirmedRecord bootstrapConfirmedRecord;
     private long leaseNanosMax;
     private @Nullable Contacts contacts;
 
     /**
-     * A member of a cluster. The cluster is 0 for records that specify no cluster. Such records were written before the
-     * storage was bootstrapped again.
+     * A member of a cluster. The cluster is 0 if the record comes from an earlier library version, which stored no
+     * cluster id.
      */
     private record Peer(long cluster, int node) implements Comparable<Peer> {
         @Override

@@ -46,7 +46,7 @@ public final class JournalWriter {
         }
     }
 
-    /** Reports that the storage has durably recorded why it must not participate in the cluster again. */
+    /** Reports that the storage has durably recorded why the other members permanently refuse this data directory. */
     record RefusalKept(StorageRefused refused) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -182,10 +182,11 @@ public final class JournalWriter {
     }
 
     /**
-     * Appends a new copy of the state that belongs to no slot, because the truncation may delete the earlier records of
-     * that state. The journal is truncated after the next sync has made the copy durable. {@code restatedFrom} is the
-     * durable end of the journal before the copy is appended. From that position on, the truncation keeps all records
-     * that belong to no slot. That includes the new copy, and any such records that were not durable yet.
+     * Begins a truncation. The truncation may delete the records of the state that belongs to no slot, so this method
+     * appends a new copy of that state. The journal is truncated after the next sync has made the copy durable.
+     * {@code restatedFrom} is the durable end of the journal before the copy is appended. From that position on, the
+     * truncation keeps all records that belong to no slot. That includes the new copy, and any such records that were
+     * not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {

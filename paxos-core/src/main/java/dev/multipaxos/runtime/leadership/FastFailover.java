@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 
 /**
  * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
- * ended. Every follower stops refusing pre-votes, but only one follower campaigns, so that candidates do not compete.
- * If that follower does not win, the election timeout applies as usual.
+ * ended. A follower normally refuses pre-votes while it has a leader. Every follower that gets the report stops
+ * refusing them, but only one follower campaigns, so that candidates do not compete. If that follower does not win, the
+ * election timeout applies as usual.
  *
  * <p>A wrong report cannot depose a working leader, because the members that still hear from the leader refuse the
  * pre-vote. A member that has granted a lease refuses until the lease expires. Owned by the event loop.

@@ -123,9 +123,10 @@ public final class LogClock {
     }
 
     /**
-     * Allows hours to pass between two calls of {@link #readClocks}, as they do in an idle group. Normally a long gap
-     * between two calls is taken to be a pause of the process, but that is then no longer possible. The monotonic clock
-     * that was passed to the constructor must therefore exclude the periods in which the process was paused.
+     * Allows hours to pass between two calls of {@link #readClocks}, as they do in an idle group. Normally this clock
+     * treats a long gap between two calls as a pause of the process. Once this method has been called, it no longer
+     * does, so the monotonic clock that was passed to the constructor must itself exclude the periods in which the
+     * process was paused.
      *
      * @param withPauses a monotonic clock, in milliseconds, that includes those periods
      */
@@ -235,9 +236,10 @@ public final class LogClock {
     }
 
     /**
-     * Returns whether the timestamps come from old slots that this node is executing to catch up. New timestamps
-     * advance at the rate of this clock, but old timestamps do not. The difference matters in a quiescent (idle) group:
-     * if this clock adopted an old timestamp there, a new timestamp might never arrive to correct the clock.
+     * Returns whether the timestamps come from old slots that this node is executing to catch up. A leader's current
+     * timestamps advance at the rate of this clock, whereas the timestamps of old slots generally do not. The
+     * difference matters in a quiescent (idle) group: if this clock adopted an old timestamp there, a new timestamp
+     * might never arrive to correct the clock.
      */
     private boolean isCatchingUp(long log) {
         return uncappedMillis != null

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining takes the
- * whole list, so each turn (iteration) of the loop acquires the lock only once, regardless of the
- * number of events.
+ * whole list, so each turn (iteration) of the loop acquires the lock only once, regardless of the number of events.
  * <p>The total size of the queued network frames is limited. Frames that exceed the limit are dropped, because losing a
  * frame only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has
  * its own limit, so that no other traffic crowds out messages between members. An eighth of each limit is reserved for

@@ -32,8 +32,8 @@ public final class SessionGrace {
     private static final Logger LOG = NodeLog.of(SessionGrace.class);
 
     /**
-     * If a session has this much time left, the leader need not renew it: a running client renews its session at least
-     * every 25 s, and so will do that in time.
+     * If a session has this much time left before it expires, the leader need not renew it: a running client sends its
+     * own keep-alive at least every 25 s, which is soon enough.
      */
     private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
 

@@ -54,9 +54,9 @@ public final class PositionReport {
     }
 
     /**
-     * {@return a replica's position} For an idle replica, the position includes how many idle replicas form a quorum. A
-     * quorum of zones cannot be expressed as such a number, so a replica whose group uses zone quorums is never
-     * reported as idle.
+     * {@return a replica's position} An idle replica also reports the size of a phase-1 quorum, so that the backup can
+     * tell whether a whole quorum is idle. A quorum of zones has no fixed size, so a replica whose group uses zone
+     * quorums is never reported as idle.
      */
     static GroupPosition of(int group, Replica replica) {
         Configuration members = replica.register().members();

@@ -148,10 +148,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
 
     /**
      * Upgrades the catalog to format 2. Format 2 records whether the application has specified a group's number of
-     * replicas, but format 1 does not, so this method must infer it. By default, a group was created on all hosts if
-     * there were fewer than three hosts. A group that has fewer than three replicas and was created on all initial
-     * hosts is therefore assumed to want the default number. Any other group must have been given its size by the
-     * application.
+     * replicas, but format 1 does not, so this method must infer it. The default is three replicas, but a cluster with
+     * fewer hosts created a group with one replica per host. A group that has fewer than three replicas and was created
+     * on all initial hosts is therefore assumed to want the default. For any other group, the application is assumed to
+     * have specified the number.
      */
     private Answer onUpgrade(Upgrade upgrade) {
         if (!catalog.isUpgraded()) {

@@ -90,10 +90,10 @@ final class PlacementPolicy {
 
     /**
      * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} In two cases
-     * the group may shrink instead. First, the host may only have been about to receive an additional replica. Second,
-     * the group may have been created with fewer than the default of three replicas, and have grown since. It may then
-     * return to its initial size. The second case lets a cluster of one or two hosts replace a host by adding the new
-     * host first.
+     * the group does without a replacement. First, the replica on that host was still being added to enlarge the group.
+     * Second, the group was created with fewer than the default of three replicas and has grown since, so it can return
+     * to its initial size. The second case lets a cluster of one or two hosts replace a host by adding the new host
+     * first.
      */
     List<Integer> without(GroupEntry group, int host) {
         List<Integer> others = except(group.hosts(), host);

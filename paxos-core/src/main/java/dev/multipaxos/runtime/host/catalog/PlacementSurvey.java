@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Describes the problems with where the groups run, such as too few replicas, or too many replicas in one zone. Groups
- * with the same problem share one sentence, which does not name them.
+ * Describes the problems with the placement of groups on hosts, such as too few replicas, or too many replicas in one
+ * zone. Each problem is described in one sentence for all affected groups, without their names.
  *
  * @param problems the descriptions of the problems. The key identifies a problem, and does not depend on which groups
  *     are affected

@@ -251,9 +251,9 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // Repeat the Installed record, for redundancy. It states that a snapshot has replaced the earlier slots,
-            // and so invalidates the votes in them. If corruption destroyed its only copy, a surviving ChosenUpTo
-            // record would make those votes look chosen.
+            // Repeat the Installed record, for redundancy. The record states that a snapshot has replaced the earlier
+            // slots, and so invalidates the votes in those slots. If there were only one copy of the record and
+            // corruption destroyed it, a surviving ChosenUpTo record would make those votes look chosen.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {

@@ -245,8 +245,8 @@ public final class SharedJournal {
     }
 
     /**
-     * {@return whether segments with old encryption keys remained after a call to {@link #roll}} Each call of this
-     * method resets the flag.
+     * {@return whether segments with old encryption keys remained after a call to {@link #roll}} The result is true
+     * only once for each such call.
      */
     boolean takeRolled() {
         boolean rolled = hasRolled;

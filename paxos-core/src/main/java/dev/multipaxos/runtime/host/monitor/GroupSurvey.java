@@ -36,7 +36,7 @@ public final class GroupSurvey {
     private static final long MOVE_SECONDS = 600;
     private static final long MOVE_TO_UNREACHABLE_SECONDS = 60;
 
-    /** The check whether another host can be stopped safely does not count on a replica that lags this much. */
+    /** A replica that lags this much counts as unavailable when deciding whether another host can be stopped safely. */
     private static final long CATCH_UP_SECONDS = 2;
 
     private static final long CATCH_UP_SLOTS = 1_000;
