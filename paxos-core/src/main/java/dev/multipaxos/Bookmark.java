@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * a cookie. In the other process, recreate the bookmark with {@link #parse}. A bookmark is only valid in the cluster
  * that it came from.
  *
- * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. If it is
- * used with another group, or with a later group of the same name, the recorded slot is meaningless there, and the
- * bookmark marks its slot as unknown. Reads with the bookmark are then linearizable: they are still correct, but need a
- * majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
+ * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. The recorded
+ * slot is meaningless in any other group, even in a later group of the same name. If the bookmark is used with another
+ * group, it therefore marks its slot as unknown. Reads with the bookmark are then linearizable: they are still correct,
+ * but need a majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
  *
  * <p>This class is thread-safe.
  */
@@ -119,7 +119,8 @@ public final class Bookmark {
      *
      * @param seen the observed slot, which is ignored unless it is greater than {@link #slot}. {@link Long#MAX_VALUE}
      *     means that the slot is unknown. This happens when the response comes from a member that runs an earlier
-     *     version of the library, or from a second group. All later reads with this bookmark are then linearizable
+     *     version of the library, or from a group other than this bookmark's {@link #group}. All later reads with this
+     *     bookmark are then linearizable
      */
     public void raise(long seen) {
         slot.accumulateAndGet(seen, Math::max);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the type of commands
  */
 public final class ChangeFeed<C> {
-    /** The amount of log that the members keep for a {@link Cursor} by default: 1 GiB. */
+    /** The default limit on the amount of log that the members keep for a {@link Cursor}: 1 GiB. */
     public static final long RETAINED_BYTES = GroupMetadata.RETAINED_BYTES;
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
@@ -67,8 +67,8 @@ public final class ChangeFeed<C> {
     /**
      * The result of a read.
      *
-     * @param changes up to 256 KiB of commands, or one larger command. The list can be empty although more changes
-     *     follow
+     * @param changes up to 256 KiB of commands, or one larger command. An empty list does not mean that the end of the
+     *     log was reached
      * @param next the position for the next read
      * @param <C> the type of commands
      */

@@ -47,10 +47,11 @@ public interface Codec<T> {
     /**
      * Declares that {@link #decode} is cheap enough for the event loop, the thread that runs the protocol. A member
      * decodes each incoming command to check that it is valid. With a cheap codec, the member does so on the event
-     * loop, which saves two thread switches. Commands that also need authorization or {@linkplain AdmittingStateMachine
-     * admission} are still checked on another thread. Return true only if decoding any input, even invalid input, never
-     * blocks, takes about as long as copying it, and has a small bound on its recursion depth. A slow codec on the
-     * event loop delays heartbeats and causes elections.
+     * loop, which avoids two thread switches. Commands that also need authorization or
+     * {@linkplain AdmittingStateMachine admission} are still checked on another thread. Return true only if three
+     * conditions hold for every input, even an invalid one: decoding never blocks, it takes about as long as copying
+     * the input, and its recursion depth has a small bound. A slow codec on the event loop delays heartbeats and causes
+     * elections.
      *
      * @return whether decoding is cheap; false by default. The result must not change
      */

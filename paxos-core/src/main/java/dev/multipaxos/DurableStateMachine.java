@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * as of {@link #durableSlot} or of a later slot. The node then applies the remaining slots again.
  *
  * <p>The library keeps its client sessions in the store, in the form of entries. An entry consists of an opaque key of
- * at most 17 bytes and a value. The store must return all entries at the next startup. For each slot, {@link #executed}
- * receives only the entries that the slot changed. One special entry ties the store to the node's data directory, and
- * the node refuses to start with a store that belongs to another directory. The entries differ between members, so
- * {@link #digest} must not cover them.
+ * at most 17 bytes and a value. At the next startup, {@link #open} must hand all entries back to the library. For each
+ * slot, {@link #executed} receives only the entries that the slot changed. One special entry ties the store to the
+ * node's data directory, and the node refuses to start with a store that belongs to another directory. The entries
+ * differ between members, so {@link #digest} must not cover them.
  *
  * <p>All methods run on the node's apply thread or, before that thread exists, on the thread that starts the node.
  *

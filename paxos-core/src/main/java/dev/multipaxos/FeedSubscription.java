@@ -27,9 +27,9 @@ final class FeedSubscription<C> implements Watch {
     private static final long RETRY_MILLIS_MAX = 10_000;
 
     /**
-     * The number of slots without changes after which the cursor's position is saved anyway. Saving the position is
-     * itself a write to the log, and adds another slot without changes. If the position were saved after every such
-     * slot, the subscription would never stop writing.
+     * If the slots that the subscription reads contain no changes, it saves the cursor's position only after this many
+     * such slots. Saving the position is itself a write to the log, and adds another slot without changes. If the
+     * position were saved after every such slot, the subscription would never stop writing.
      */
     private static final int EMPTY_SLOTS_MAX = 256;
 

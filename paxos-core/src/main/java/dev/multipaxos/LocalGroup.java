@@ -29,10 +29,10 @@ public interface LocalGroup<C, R> extends GroupHandle<C, R> {
     <S> StateReader<S> reader(Class<S> type);
 
     /**
-     * Takes a snapshot of this replica's state machine, so that the log before the snapshot can be deleted as {@link
-     * Retention} allows. Snapshots are also taken automatically as the journal grows; use this method before
-     * maintenance. If a snapshot is already in progress, the call causes a second snapshot only if a slot has been
-     * applied since the first snapshot began.
+     * Takes a snapshot of this replica's state machine, so that the log before the snapshot can be deleted as
+     * {@link Retention} allows. Snapshots are taken automatically as the journal grows. Use this method to take an
+     * extra one, for example before maintenance. If a snapshot is already in progress, the call causes a second
+     * snapshot only if a slot has been applied since the first snapshot began.
      *
      * @return a future that completes once the snapshot is durable. Its value is the last slot in the snapshot, or 0 if
      *     no slot has been applied. The future fails immediately with {@link PaxosException.Overloaded}, or later with

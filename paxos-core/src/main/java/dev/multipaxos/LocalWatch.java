@@ -8,8 +8,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A {@link Watch} on a replica in this process. When the watch ends, it reports the reason. The watch may be closed
- * before its replica has started. Thread-safe.
+ * A {@link Watch} on a replica in this process. {@link Watch#ended} reports why the watch has ended. The watch may be
+ * closed before its replica has started. Thread-safe.
  *
  * @param <M> the type of the state machine
  * @param <T> the type of the watched value

@@ -6,9 +6,9 @@ package dev.multipaxos;
  *
  * <p>A meter also receives all {@link NodeListener} events, on the listener thread and before the application's own
  * listener. The methods declared here, in contrast, are called from several threads, up to thousands of times per
- * second. These methods must record the measurement and return immediately. If one of these methods blocks, the state
- * machine stalls, as it does when a callback on a command's result blocks. Exceptions that these methods throw are
- * ignored, and only the first exception is logged.
+ * second. These methods must record the measurement and return immediately. If one of these methods blocks, it stalls
+ * the state machine, just as a blocking callback on the future of a command does. Exceptions that these methods throw
+ * are ignored, and only the first exception is logged.
  *
  * <p>If a node has no meter, it does not read the clock or allocate memory for these measurements.
  */

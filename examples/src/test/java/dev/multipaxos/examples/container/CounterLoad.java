@@ -8,8 +8,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Increments the counter on its own thread. It is the only writer, so the results must be 1, 2, 3 and so on. A lost
- * write repeats a number, and a write that is applied twice skips one.
+ * Runs a thread that keeps incrementing the replicated counter. That thread is the only writer, so the results must be
+ * 1, 2, 3 and so on. A lost write repeats a number, and a write that is applied twice skips one.
  */
 final class CounterLoad implements AutoCloseable {
     private static final long PAUSE_MILLIS = 100;

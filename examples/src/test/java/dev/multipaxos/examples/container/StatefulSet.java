@@ -42,7 +42,7 @@ final class StatefulSet implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
-    /** Returns new pods, which are not started. The other pods get the longer address list at their next start. */
+    /** Adds pods without starting them, and returns them. Existing pods get the new addresses at their next start. */
     List<Pod> addPods(int count) throws IOException, InterruptedException {
         List<String> free = Ports.freeAddresses(2 * count);
         for (int i = 0; i < count; i++) {

@@ -116,7 +116,8 @@ class StatefulSetIT {
             awaitCause(set, wiped, "but has no leader", empty + " are empty", "replacing-a-node.md");
             assertThat(survivor.get("/ready").code()).isEqualTo(503);
 
-            survivor.kill(); // The empty pods are a majority of the list, but must not bootstrap a second cluster.
+            // The wiped pods are a majority of the configured addresses, but must not bootstrap a second cluster.
+            survivor.kill();
             awaitCause(set, wiped, "no member was found", survivor.address());
         }
     }

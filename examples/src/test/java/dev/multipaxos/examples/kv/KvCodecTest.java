@@ -83,7 +83,7 @@ class KvCodecTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0201", "0163", "0100", "01020180", "0101ff7f", "010102c328", "0101ffffffffffffffffffffff"})
-    void malformed_bytes_are_unreadable_with_a_reason(String hex) {
+    void malformed_bytes_decode_to_an_unreadable_command_with_an_error_message(String hex) {
         KvCommand command = KvCodec.commands().decode(Bytes.wrap(HexFormat.of().parseHex(hex)));
         assertThat(command)
                 .isInstanceOfSatisfying(

@@ -128,7 +128,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void an_oversized_key_or_value_has_no_effect_and_the_error_states_the_limit() {
+    void an_oversized_key_or_value_is_refused_with_a_message_that_gives_the_limit() {
         String large = "x".repeat(KvStateMachine.VALUE_CHARS_MAX);
         apply(new Put("a", large));
         long hash = status(store).contentHash();
@@ -167,7 +167,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_query_passed_to_apply_and_a_write_passed_to_query_are_refused() {
+    void the_apply_method_refuses_reads_and_the_query_method_refuses_writes() {
         assertThat(apply(new Get("a"))).isInstanceOf(KvAnswer.Refused.class);
         assertThat(store.query(new Put("a", "1"))).isInstanceOf(KvAnswer.Refused.class);
         assertThat(status(store).keys()).isZero();

@@ -27,6 +27,7 @@ class LockServiceTest {
         return service.query(Request.of(Kind.SERVED, name)).number();
     }
 
+    /** The service gives a number to each client that enters the waiting line of a lock. */
     @Test
     void waiters_are_served_in_order_and_their_numbers_only_increase() {
         long ann = ask(7, Kind.ENTER, "lock/a", 0).number();
@@ -68,7 +69,7 @@ class LockServiceTest {
     }
 
     @Test
-    void a_later_token_is_higher_even_if_the_service_has_lost_its_counter() {
+    void a_later_fencing_token_is_higher_even_if_the_service_has_lost_its_counter() {
         Request token = Request.of(Kind.SERVED, "lock/a", LockService.WITH_TOKEN);
         assertThat(ask(7, Kind.ENTER, "lock/a", 0))
                 .as("the numbering that stored logs rely on")

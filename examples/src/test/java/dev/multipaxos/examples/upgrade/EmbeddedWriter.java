@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Increments a member's own counter with {@link SqlDatabase#transact}, and reports an increment that is lost or applied
- * twice.
+ * Runs inside a member's process, and repeatedly increments that member's row of the table {@code counter} with
+ * {@link SqlDatabase#transact}. Reports any increment that is lost or applied twice.
  */
 final class EmbeddedWriter implements AutoCloseable {
     static final String TABLE = "CREATE TABLE counter(member TEXT PRIMARY KEY, value INTEGER NOT NULL)";
@@ -33,7 +33,7 @@ final class EmbeddedWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** {@return the number of acknowledged increments since the start} */
+    /** {@return the number of acknowledged increments since this writer started} */
     int acknowledged() {
         return acknowledged.get();
     }

@@ -34,7 +34,8 @@ final class HostService implements Service {
                 .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
-                // A host trims its journal only during a compaction, and this low threshold makes compactions frequent.
+                // A host trims its journal only during a compaction, and a low snapshotEveryBytes makes compactions
+                // frequent.
                 .retention(RETENTION.withSnapshotEveryBytes(32 << 10))
                 .types(memoryType, storedType)
                 .start();

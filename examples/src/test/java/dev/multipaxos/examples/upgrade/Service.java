@@ -68,12 +68,12 @@ interface Service {
         /** Takes a snapshot of all state. */
         void snapshot();
 
-        /** {@return how many snapshots the store has installed since the start} */
+        /** {@return how many snapshots the store has installed since this member last started} */
         default int installs() {
             throw new UnsupportedOperationException("only a node with a store counts its installs");
         }
 
-        /** {@return how many writes this member has made itself since the start} */
+        /** {@return how many writes this member has made itself since it last started} */
         default int ownWrites() {
             return 0;
         }

@@ -38,7 +38,7 @@ final class StoredLanes implements DurableStateMachine<String, String> {
         return lanes.text();
     }
 
-    /** {@return how many snapshots were installed since the start} */
+    /** {@return how many snapshots were installed since this object was created} */
     int installs() {
         return installs;
     }

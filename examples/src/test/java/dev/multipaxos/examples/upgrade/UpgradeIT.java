@@ -261,8 +261,8 @@ class UpgradeIT {
 
     /**
      * Throughout the test, clients of both versions write, and so do the members themselves. Member 1 is upgraded
-     * first, and is then rolled back. It is upgraded again after the other members. That last upgrade switches the SQL
-     * database to format 2 of its log commands.
+     * first, and is then rolled back. It is upgraded again after the other members. After that last upgrade, the SQL
+     * database writes its commands to the log in a newer format (format 2).
      */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
@@ -279,7 +279,7 @@ class UpgradeIT {
 
         catchUpBySnapshot(1, today(version), earlier(version));
         catchUpBySnapshot(1, earlier(version), today(version));
-        // The migrations have already been applied.
+        // "set up" requests the SQL migrations again. It must succeed although they have already been applied.
         assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE);
         jdbc.assertWritesAreRefused();
 
@@ -308,8 +308,8 @@ class UpgradeIT {
      */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();
-        // A lane (a client's sequence of numbered commands) has at most one command in flight. The second command after
-        // the last acknowledged command is therefore proposed after the member has stopped.
+        // A lane (a client's sequence of numbered commands) has at most one command in flight. If n is the lane's last
+        // acknowledged number, command n + 2 has therefore not been proposed yet, and the stopped member will miss it.
         Map<String, Long> acknowledged = cluster.acknowledged();
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {

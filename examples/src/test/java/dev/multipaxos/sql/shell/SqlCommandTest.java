@@ -200,6 +200,7 @@ class SqlCommandTest {
         }
     }
 
+    /** A machine certificate contains a DNS name instead of a node id. */
     @Test
     void the_server_and_the_shell_accept_machine_certificates() throws Exception {
         assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");

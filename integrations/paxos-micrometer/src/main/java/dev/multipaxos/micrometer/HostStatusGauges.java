@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Registers the gauges that only a host has. {@link StatusGauges} registers those that it shares with a node. */
+/** Registers the gauges that only a host has. {@link StatusGauges} registers those that nodes have too. */
 final class HostStatusGauges {
 
     private static final List<Reason> GROUP_PROBLEMS = List.of(

@@ -132,7 +132,7 @@ final class MeterSet {
     }
 
     /**
-     * Finds the meters with this name, and collects their values of the given tag. Calls {@link #evict} for each value.
+     * Calls {@link #evict} once for each value that the given tag has among the registered meters with this name.
      */
     void evictAll(String name, String tag) {
         for (Meter meter : registry.find(name).tagKeys(tag).meters()) {

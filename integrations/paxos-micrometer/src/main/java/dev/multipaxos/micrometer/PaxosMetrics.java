@@ -143,8 +143,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Registers the meters again once the node has been assigned its id, which is one of their tags. Has no effect if
-     * the metrics have been closed.
+     * Registers the meters again once the node has been assigned its id, because the id is the value of their
+     * {@code member} tag. Has no effect if the metrics have been closed.
      */
     private synchronized void rebind(MeterRegistry registry, List<Runnable> undo) {
         if (ends.removeAll(undo)) {

@@ -267,8 +267,8 @@ final class StatusGauges {
     }
 
     /**
-     * Creates the peer gauges for the members that a fresh status lists. Has no effect if {@link #membersChanged}
-     * has already been called.
+     * Creates a connection gauge for each peer. The supplier reads the members from the node's current status. Has no
+     * effect if {@link #membersChanged} has already been called.
      */
     synchronized void initPeerGauges(Supplier<List<Integer>> members) {
         if (!hasSeenChange) {

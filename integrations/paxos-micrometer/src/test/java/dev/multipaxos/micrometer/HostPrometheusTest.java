@@ -107,7 +107,7 @@ class HostPrometheusTest {
         }
     }
 
-    /** The queries return data, idle hosts raise no alert, and stopping hosts raises the expected alerts. */
+    /** The queries return data, idle hosts raise no alert, and the expected alerts appear when hosts stop. */
     @Test
     void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory) throws IOException {
         Path program = program("prometheus");
@@ -119,8 +119,9 @@ class HostPrometheusTest {
             Cluster.await(prometheus::isReady);
             Set<String> queries = PrometheusTest.dashboard();
             queries.addAll(PrometheusTest.alerts());
-            // Skip the queries that return no data here. One alert does not apply to hosts. There is also no snapshot
-            // time yet, because the catalog takes its first snapshot only when the journal is compacted.
+            // Skip the queries that return no data here. The alert that filters with "group!=" does not apply to hosts.
+            // The time of the latest snapshot is missing too, because the catalog (the group that lists all other
+            // groups) takes its first snapshot only when the journal is compacted.
             queries.removeIf(query -> query.contains("group!=") || query.contains("paxos_snapshot_time_seconds"));
             for (String query : queries) {
                 while (!hasNumber(prometheus.query(query))) {

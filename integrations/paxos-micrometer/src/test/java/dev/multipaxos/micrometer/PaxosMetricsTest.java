@@ -239,7 +239,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void metrics_survive_garbage_collection_without_a_reference_to_the_binder() {
+    void metrics_survive_garbage_collection_even_if_the_application_keeps_no_reference_to_them() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             new PaxosMetrics(cluster.node(1)).bindTo(registry);
             double before = total("paxos.journal.written", "member", "1");

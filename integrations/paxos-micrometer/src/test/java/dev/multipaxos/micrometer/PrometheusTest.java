@@ -83,7 +83,7 @@ class PrometheusTest {
     }
 
     @Test
-    void every_dashboard_and_alert_query_returns_data_and_a_failed_node_fires_an_alert(@TempDir Path directory)
+    void every_query_returns_data_and_an_alert_fires_when_a_node_fails(@TempDir Path directory)
             throws IOException {
         Optional<Path> program = Prometheus.program();
         assumeTrue(

@@ -22,7 +22,10 @@ import org.rocksdb.WALRecoveryMode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes an existing RocksDB database the first database of a store. The source is only linked or read. */
+/**
+ * Makes an existing RocksDB database the first database of a store. The import only reads the existing database's files
+ * or creates hard links to them.
+ */
 final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
     private static final Pattern FAMILY_SECTION = Pattern.compile("\\[CFOptions \"(.*)\"]");

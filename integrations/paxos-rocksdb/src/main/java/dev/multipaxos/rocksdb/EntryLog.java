@@ -13,7 +13,7 @@ import org.rocksdb.RocksIterator;
 /**
  * Stores the library's own data in the database: the last applied slot, and the key-value entries that hold the client
  * sessions. Each command adds one entry and removes another. If each entry had its own RocksDB key, a command that
- * writes one key would therefore cause three writes. This class therefore writes one record per slot. Most records hold
+ * writes one key would cause three writes. To avoid that cost, this class writes one record per slot. Most records hold
  * only the entries that their slot changed. From time to time, a complete record holds all entries.
  * {@code docs/internals/wire.md} has the format. Owned by the apply thread.
  */

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The open database of a running replica. This class tracks the last applied slot and flushes the database. Only the
- * apply thread writes. Views are read and flushes are run on other threads, and the database stays open until they have
- * ended.
+ * apply thread writes. Other threads read views (read-only snapshots of the database) and run flushes. The database
+ * stays open until all views are closed and all flushes have ended.
  */
 final class OpenStore {
     private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);

@@ -82,9 +82,9 @@ public final class RocksMemory {
 
     /**
      * Counts the bytes of a write. Before the shared write buffers reach their limit, this method flushes the stores
-     * that have the most unflushed data. At the limit, RocksDB itself would flush only the database that is being
-     * written. The stores of idle groups would then keep their memory, and a busy group would write a tiny file for
-     * each slot.
+     * that have the most unflushed data. If the buffers did reach the limit, RocksDB would flush only the database that
+     * is being written. The stores of idle groups would then keep their memory, and a busy group would write a tiny
+     * file for each slot.
      */
     synchronized void written(OpenStore store, long count) {
         long added = count + (unflushed.containsKey(store) ? 0 : 2 * SMALL_ARENA_BYTES);

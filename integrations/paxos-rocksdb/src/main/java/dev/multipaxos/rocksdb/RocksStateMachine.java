@@ -116,7 +116,8 @@ public abstract class RocksStateMachine<C, R>
         try {
             return apply(at, command, transaction);
         } finally {
-            // If the subclass has caught and ignored a database failure, the result may be wrong, so this call throws.
+            // If the subclass has caught and ignored a database failure, the result may be wrong. In that case, end()
+            // throws.
             transaction.end();
         }
     }
@@ -135,8 +136,8 @@ public abstract class RocksStateMachine<C, R>
         Path path = directory.current();
         OpenStore opened = OpenStore.open(store, path, directory.isNew(path));
         current = opened;
-        // Delete the older databases only after opening the current one. Holding RocksDB's lock proves that no other
-        // process uses the store.
+        // Delete the databases that snapshots have replaced, but only after opening the current one. Opening it takes
+        // RocksDB's lock, which proves that no other process uses the store.
         directory.deleteAllBut(path);
         opened.entries().forEach(entries);
         loaded(opened.state());
@@ -173,8 +174,9 @@ public abstract class RocksStateMachine<C, R>
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
         } catch (StoreFailedException e) {
-            // Only corruption may stop this member. A lagging member can make all other members take and verify a
-            // checkpoint. If a lack of resources stopped a member here, all of those members could stop.
+            // Only corruption may stop this member, so report other failures as an IOException. A lagging member can
+            // make all other members take and verify a checkpoint. If a lack of resources during the verification were
+            // fatal, all of those members could stop.
             if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {
                 throw new IOException(checkpoint + " cannot be verified: " + cause.getMessage(), cause);
             }

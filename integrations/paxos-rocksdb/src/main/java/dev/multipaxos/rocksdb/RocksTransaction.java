@@ -81,8 +81,8 @@ public final class RocksTransaction extends RocksReader {
     }
 
     /**
-     * Deletes the keys of a range one by one. This blocks later commands, so split a deletion of millions of keys
-     * across many commands.
+     * Deletes the keys of a range one by one. Later commands wait until this call returns, so split a deletion of
+     * millions of keys across many commands.
      *
      * @param family the column family
      * @param range the keys

@@ -147,7 +147,7 @@ class RocksHostsTest {
         }
     }
 
-    /** A host with the wrong data directory must instead fail to start, and delete no store. */
+    /** Also checks that a host whose stores belong to another data directory fails to start, and deletes no store. */
     @Test
     void a_host_deletes_stores_that_belong_to_no_group() throws IOException {
         try (PaxosHost host = start(1, 1)) {

@@ -80,8 +80,9 @@ class RocksNodesTest {
     }
 
     /**
-     * Starts a node without RocksDB compactions. A compaction could leave an unused copy of the rows on disk, or detect
-     * the corruption before the test reads the corrupt file.
+     * Starts a node without RocksDB compactions, for a test that corrupts a file of the store. A compaction could leave
+     * an unused copy of the rows on disk, which the test might corrupt instead. It could also detect the corruption
+     * before the test reads the corrupt file.
      */
     private PaxosNode<String, String> startWithoutCompaction(int id) {
         return start(
@@ -126,7 +127,7 @@ class RocksNodesTest {
     }
 
     @Test
-    void a_corrupt_member_stops_and_the_remedy_in_its_message_rebuilds_it() throws IOException {
+    void a_member_with_a_corrupt_store_stops_and_is_rebuilt_after_the_store_is_deleted() throws IOException {
         Cluster.awaitFounded(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
         node(1).propose("fill 0 500").join();
         passLog(node(1), tables.values());
@@ -156,7 +157,7 @@ class RocksNodesTest {
     }
 
     @Test
-    void a_backup_restores_and_its_snapshot_file_is_deleted() throws IOException {
+    void a_node_that_is_restored_from_a_backup_has_the_data_and_keeps_no_snapshot_file() throws IOException {
         start(1, 1).propose("fill 0 500").join();
         String expected = summary(1);
         Path backup = directory.resolve("backup");

@@ -106,7 +106,7 @@ class RocksRangesTest {
     }
 
     @Test
-    void a_cluster_migrates_host_by_host_and_then_recovers_from_restarts_and_lost_stores() {
+    void a_cluster_switches_to_rocksdb_host_by_host_and_then_recovers_from_restarts_and_lost_stores() {
         List<Integer> ids = List.of(1, 2, 3);
         ids.forEach(id -> start(id, null));
         write(25);

@@ -56,7 +56,7 @@ class RocksStoreTest {
     }
 
     @Test
-    void the_slot_and_the_entries_survive_a_restart_but_an_unfinished_slot_does_not() throws IOException {
+    void finished_slots_and_their_entries_survive_a_restart_but_an_unfinished_slot_does_not() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         Map<Bytes, Entry> expected = new HashMap<>();
         try (Table table = new Table(store("a"))) {
@@ -95,7 +95,7 @@ class RocksStoreTest {
     }
 
     @Test
-    void a_view_keeps_the_replaced_database_until_it_is_closed() throws IOException {
+    void a_database_that_a_snapshot_replaced_is_kept_until_its_last_view_is_closed() throws IOException {
         try (Table source = filled(store("a"), 20);
                 Table target = filled(store("b"), 5)) {
             byte[] snapshot = snapshot(source);
@@ -184,8 +184,8 @@ class RocksStoreTest {
     }
 
     /**
-     * The import includes a write-ahead log that is in a separate directory. It is refused if it could lose data, for
-     * example because a merge operator or a column family is not configured.
+     * The imported database keeps its write-ahead log in a separate directory. An import is refused if it could lose
+     * data, for example because a merge operator or a column family is not configured.
      */
     @Test
     void an_import_loses_no_data() throws Exception {

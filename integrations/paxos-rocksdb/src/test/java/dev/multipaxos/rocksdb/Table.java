@@ -115,7 +115,7 @@ class Table extends RocksStateMachine<String, String> {
         endSlot();
     }
 
-    /** Flips a bit in the middle of the largest file with a suffix. Files of snapshot transfers are ignored. */
+    /** Flips a bit in the middle of the largest file with the given suffix. Files of snapshot transfers are ignored. */
     static void corrupt(Path directory, String suffix) throws IOException {
         Path largest = Directories.files(directory).stream()
                 .filter(file -> file.toString().endsWith(suffix))

@@ -44,7 +44,10 @@ final class CodecResolver {
         });
     }
 
-    /** Replaces the type variables of generic base classes, which Jackson would treat as Object. */
+    /**
+     * Replaces the type variables of generic base classes with their actual types. Jackson would treat an unresolved
+     * variable as Object.
+     */
     private static JavaType resolve(ResolvableType type) {
         JavaType[] arguments =
                 Stream.of(type.getGenerics()).map(CodecResolver::resolve).toArray(JavaType[]::new);

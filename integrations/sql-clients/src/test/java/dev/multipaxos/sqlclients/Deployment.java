@@ -14,13 +14,15 @@ interface Deployment {
     /** Configures the data source of an application. */
     void connect(GenericApplicationContext application);
 
-    /** {@return a data source without a pool} The settings have the form of a URL's query. */
+    /** {@return a data source without a pool} The settings have the form {@code key=value&key=value}. */
     DataSource dataSource(String settings);
 
     /** Waits until all members run and follow one leader. */
     void awaitHealthy();
 
-    /** Deposes the leader. Call {@link #awaitHealthy} first. The next leader may not be elected yet on return. */
+    /**
+     * Deposes the leader. Call {@link #awaitHealthy} first. This method may return before the next leader is elected.
+     */
     void deposeLeader();
 
     /** {@return the deployments that all tests share} They run until the JVM exits. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** A short run of {@code bin/kv soak}, which changes the members while it kills, pauses and partitions them. */
+/** A short run of {@code bin/kv soak}, which changes the membership while it kills, pauses and partitions members. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
 class SoakIT {
     private static final int SECONDS = Integer.getInteger("soak.seconds", 20);
