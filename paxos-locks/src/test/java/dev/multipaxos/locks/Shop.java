@@ -15,7 +15,10 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** The guide's example of a state machine that shares its cluster with locks. It reads the data of a counter. */
+/**
+ * The guide's example of a state machine that shares its cluster with locks. Its own state is a sum. It can take over
+ * the log and snapshots of a cluster that ran the {@code Counter} fixture.
+ */
 final class Shop implements StateMachine<Shop.Message, Shop.Message> {
     sealed interface Message {}
 

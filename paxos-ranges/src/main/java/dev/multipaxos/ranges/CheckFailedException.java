@@ -19,7 +19,7 @@ public final class CheckFailedException extends RuntimeException {
     private final Reason reason;
 
     /**
-     * Reports a failed check or addition.
+     * Reports a failed {@code require} or {@code add}.
      *
      * @param reason the cause
      * @param message a message that includes the key and its value

@@ -81,7 +81,10 @@ final class Chrony implements IntervalClock {
             return !wall.isBefore(midnight.minus(LEAP_MARGIN));
         }
 
-        /** {@return whether this time is within the margin before midnight, which includes a repeated second} */
+        /**
+         * {@return whether this time is within the margin before midnight} An inserted second is within that margin
+         * too, because the clock then repeats the last second of the day.
+         */
         boolean mayBeInProgress(Instant wall) {
             return mayHaveBegun(wall) && wall.isBefore(midnight);
         }

@@ -63,7 +63,8 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Starts a client with the default settings. It connects in the background, and calls wait for the connection.
+     * Starts a client with the default settings. The client connects in the background. A call that is made meanwhile
+     * waits for the connection.
      *
      * @param servers the addresses of some of the hosts, each as {@code host:port}
      * @return the client
@@ -95,8 +96,8 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Runs a function as a transaction and retries it from the start after each conflict, so the function must have no
-     * side effects. An attempt may read inconsistent values, but such an attempt fails, and its result or exception is
+     * Runs a function as a transaction. After each conflict the whole function runs again, so it must have no side
+     * effects. An attempt may read inconsistent values, but such an attempt fails, and its result or exception is
      * discarded. If the function throws an exception after consistent reads, the exception propagates to the caller,
      * and nothing is written.
      *
@@ -195,7 +196,7 @@ public final class Ranges implements AutoCloseable {
      * @param work the function to run; it may read for up to 60 s
      * @param <T> the result type
      * @return the function's result
-     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
+     * @throws RangesException.TooOld if the function exceeds that time, or 32 MiB of a range are overwritten meanwhile
      */
     public <T extends @Nullable Object> T view(Function<? super View, ? extends T> work) {
         return view(client.view(), work);
@@ -210,7 +211,7 @@ public final class Ranges implements AutoCloseable {
      * @param work the function to run; it may read until the snapshot is 60 s old
      * @param <T> the result type
      * @return the function's result
-     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
+     * @throws RangesException.TooOld if the function exceeds that time, or 32 MiB of a range are overwritten meanwhile
      * @throws IllegalArgumentException if the age is negative
      */
     public <T extends @Nullable Object> T view(Duration maxAge, Function<? super View, ? extends T> work) {
@@ -298,7 +299,8 @@ public final class Ranges implements AutoCloseable {
     /**
      * Verifies a backup and writes it to this cluster, which must be empty but may have any number of hosts. The
      * boundaries that {@link #split} created are restored too. A restore is not atomic, so applications must not use
-     * the cluster until this method has returned. To continue a failed restore, call it again with the same backup.
+     * the cluster until this method has returned. To continue a failed restore, call this method again with the same
+     * backup.
      *
      * @param file a file that {@link #backup} wrote
      * @return the description of the backup
@@ -409,7 +411,7 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Starts the client. It connects in the background, and calls wait for the connection.
+         * Starts the client. It connects in the background. A call that is made meanwhile waits for the connection.
          *
          * @return the running client
          * @throws PaxosException.InvalidConfiguration if any settings are invalid; the message lists all of them

@@ -132,8 +132,8 @@ final class RestoreTask {
     }
 
     /**
-     * Splits at all the given keys. A range runs only one split at a time, so the splits are made in rounds. Each round
-     * splits every range at about the middle one of the keys that lie in it.
+     * Splits at all the given keys. A range runs only one split at a time, so the splits are made in rounds. In each
+     * round, a range that contains some of the remaining keys is split near the median of those keys.
      */
     private void bisect(List<ByteString> keys, Function<ByteString, CompletableFuture<Void>> split) {
         Queue<CompletableFuture<Void>> running = new ArrayDeque<>();
@@ -172,8 +172,9 @@ final class RestoreTask {
     }
 
     /**
-     * Writes a chunk only if its span is empty. A repeated restore therefore skips finished chunks, and a delayed
-     * commit of an interrupted restore cannot overwrite later writes of the application.
+     * Writes a chunk of the backup's entries, but only if the cluster has no key in the span that the chunk covers. A
+     * repeated restore therefore skips finished chunks, and a delayed commit of an interrupted restore cannot overwrite
+     * later writes of the application.
      */
     private void write(List<KeyValue> entries) {
         Span keys = Span.of(entries.get(entries.size() - 1).getKey())

@@ -194,7 +194,10 @@ public final class Table<K, V> {
         return ByteString.copyFrom(bytes.array(), bytes.offset(), bytes.length());
     }
 
-    /** Buffers a check or an addition. The ranges do the arithmetic, so the table must encode numbers as they do. */
+    /**
+     * Buffers a transaction's {@code require} or {@code add} on a key. The key's range evaluates the operation, so the
+     * table must encode its values in the format that ranges expect, that of {@code Codec.int64()}.
+     */
     static <K> void update(Attempt attempt, Table<K, Long> table, K key, CounterStep.Builder step) {
         if (!table.hasInt64Values) {
             long sample = 0x8102030405060708L;

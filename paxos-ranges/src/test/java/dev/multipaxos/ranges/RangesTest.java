@@ -113,7 +113,7 @@ class RangesTest {
     }
 
     @Test
-    void a_transaction_that_always_conflicts_fails_and_the_error_states_the_conflicting_key() {
+    void a_transaction_that_always_conflicts_fails_with_an_error_that_names_the_conflicting_key() {
         try (Ranges hasty = servers.client().deadline(Duration.ofSeconds(2)).start()) {
             Table<String, Long> own = hasty.table("loses", Codec.utf8(), Codec.int64());
             Servers.await("a conflict rather than a timeout", () -> {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks and additions, batched reads, asynchronous transactions and fairness, on three servers. */
+/** Tests {@code require} and {@code add}, batched reads, asynchronous transactions and fairness, on three servers. */
 @Timeout(300)
 class TransactionsTest {
 
@@ -62,7 +62,7 @@ class TransactionsTest {
     }
 
     @Test
-    void concurrent_checked_transfers_across_ranges_never_overdraw() {
+    void concurrent_transfers_that_require_a_balance_never_overdraw_an_account() {
         Table<String, Long> table = servers.numbers("overdraft");
         ranges.split(table, "m");
         for (List<String> pair : List.of(List.of("a", "z"), List.of("y", "b"), List.of("c", "d"))) {
@@ -88,7 +88,7 @@ class TransactionsTest {
     }
 
     @Test
-    void checks_additions_reads_and_writes_take_effect_in_program_order() {
+    void calls_of_require_add_get_and_put_take_effect_in_program_order() {
         Table<String, Long> table = servers.numbers("order");
         table.put("a", 1L);
         run(tx -> {
@@ -139,7 +139,7 @@ class TransactionsTest {
     }
 
     @Test
-    void an_addition_to_a_value_that_is_no_number_fails() {
+    void adding_to_a_value_that_is_not_a_number_fails() {
         ranges.table("text", Codec.utf8(), Codec.utf8()).put("a", "12");
 
         assertFails(CheckFailedException.Reason.NOT_A_NUMBER, tx -> tx.add(servers.numbers("text"), "a", 1));

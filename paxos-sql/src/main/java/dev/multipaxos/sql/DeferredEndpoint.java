@@ -25,7 +25,9 @@ final class DeferredEndpoint implements Endpoint {
                 : id.thenApply(assigned -> start.get());
     }
 
-    /** Waits until a start that is in progress has ended. The caller must have closed the node. */
+    /**
+     * Waits until the database has opened, or until it is certain not to open. The caller must have closed the node.
+     */
     void awaitStartOrStop() {
         started.handle((endpoint, failure) -> true).join();
     }

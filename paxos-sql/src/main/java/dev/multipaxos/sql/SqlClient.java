@@ -131,7 +131,8 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Imports a SQLite file, like {@link SqlDatabase#importDatabase}, but fails if the cluster does not respond.
+     * Imports a SQLite file, like {@link SqlDatabase#importDatabase}. Unlike that method, this one fails if the cluster
+     * does not respond, instead of waiting for it.
      *
      * @param file a file on this machine
      * @return true if this call imported the file; false if the cluster had already imported a file

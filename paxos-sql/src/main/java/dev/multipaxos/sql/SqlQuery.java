@@ -15,9 +15,9 @@ public interface SqlQuery<T extends @Nullable Object> {
     /**
      * Reads from the database.
      *
-     * <p>Statements and result sets that are left open are closed when this method returns. Changes to the connection
-     * never reach another caller. Examples are pragmas, functions, collations, limits and temporary tables. After such
-     * a change, or a use of the connection's metadata, the connection is discarded, and a new one must be opened. A
+     * <p>Statements and result sets that are left open are closed when this method returns. Another caller never sees
+     * changes to the connection, such as pragmas, functions, collations, limits and temporary tables. After such a
+     * change, or a use of the connection's metadata, the connection is discarded, and a new one must be opened. A
      * connection that has only run queries is reused. The few pragmas that SQLite applies to the whole process, such as
      * {@code hard_heap_limit}, are not undone.
      *

@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads, buffered writes and updates (checks and additions) of one attempt at a transaction. Thread-safe, so that
- * reads can run concurrently. A read sees the changes that were made before the read was started.
+ * The reads, buffered writes and updates of one attempt at a transaction. An update is a {@code require} or {@code add}
+ * on the number that a key holds. Thread-safe, so that reads can run concurrently. A read sees the changes that were
+ * made before the read was started.
  */
 public final class Attempt implements Source {
 
@@ -175,7 +176,7 @@ public final class Attempt implements Source {
     }
 
     /**
-     * Buffers a check or an addition.
+     * Buffers one {@code require} or {@code add} on a key.
      *
      * @throws CheckFailedException if the step fails on a value that this attempt has written
      */
@@ -282,8 +283,8 @@ public final class Attempt implements Source {
     }
 
     /**
-     * Invalidates the cached values of the keys that this attempt has changed. If the values that it has read may be
-     * stale, those are invalidated too.
+     * Invalidates the cached values of the keys that this attempt has changed. If the attempt did not commit, the
+     * cached values that it has read may be stale, so those are invalidated too.
      */
     void forgetCached(boolean isCommitted) {
         List<Cached> stale;

@@ -87,9 +87,9 @@ public final class BackupPins {
     }
 
     /**
-     * Pins all ranges, and then takes the highest clock value that any range has reported as the backup's timestamp.
-     * However wrong the hosts' clocks are, that value is at least the timestamp of every pin, and of every commit that
-     * was acknowledged before this call.
+     * Pins all ranges, and then chooses the backup's timestamp, which is the highest clock value that any range has
+     * reported. However wrong the hosts' clocks are, that value is at least the timestamp of every pin, and of every
+     * commit that was acknowledged before this call.
      *
      * @return the ranges with their spans of keys, in key order
      */

@@ -50,7 +50,7 @@ public final class Cache {
     private final long ageNanos;
     private final long bytesMax;
 
-    // Guarded by this object's lock. The least recently used entry is first.
+    // Guarded by this object's lock. In "entries", the least recently used key is first.
     private final Map<Routes.Place, Section> sections = new HashMap<>();
     private final Map<ByteString, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;

@@ -79,8 +79,8 @@ public final class Caller {
 
     /**
      * Reports the highest known range clock to the directory. New clients start their views (snapshot reads) at the
-     * reported value. Otherwise they might pick a timestamp so low that a range has already discarded its versions. The
-     * report is sent occasionally, or often while the clock is ahead of real time.
+     * reported value. Otherwise they might pick a timestamp so low that a range has already discarded its versions.
+     * Normally the report is sent only occasionally. While the clock is ahead of real time, it is sent often.
      */
     public CompletableFuture<?> reportClock() {
         return read(

@@ -22,8 +22,8 @@ final class KeyReservation {
 
     private static final long RENEW_NANOS = 1_000_000_000;
 
-    // A waiting transaction polls its place in the queue. These are the shortest and the longest pause between two
-    // polls, per transaction that is ahead of it.
+    // A waiting transaction polls its place in the queue. The pause between two polls is a duration within these
+    // limits, multiplied by the number of transactions that are ahead in the queue.
     private static final long POLL_NANOS_MIN = 200_000;
     private static final long POLL_NANOS_MAX = 5_000_000;
 

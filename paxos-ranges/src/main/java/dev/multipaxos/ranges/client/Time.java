@@ -39,8 +39,8 @@ final class Time {
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
     /**
-     * If a range's clock is further ahead of real time than this, hosts report it to the directory more often, and
-     * clients ask the directory for it more often.
+     * If a range's clock is further ahead of real time than this, hosts report that clock's value to the directory more
+     * often, and clients ask the directory for the value more often.
      */
     static final long AHEAD_MICROS = 1_000_000;
 
@@ -49,7 +49,8 @@ final class Time {
     /** How long a view (a snapshot read) waits for the directory in {@link #refreshForView}. */
     private static final long REFRESH_NANOS_MAX = 200_000_000;
 
-    // How long a reading from a host is used before a new one is requested.
+    // How long a reading from a host is used before a new one is requested. The first value applies if the host's clock
+    // is bounded, and the second if it is not.
     private static final long BOUNDED_NANOS = 10_000_000;
     private static final long HYBRID_NANOS = 10_000_000_000L;
 

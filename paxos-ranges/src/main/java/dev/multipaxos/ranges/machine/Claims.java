@@ -118,8 +118,9 @@ final class Claims {
     }
 
     /**
-     * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} The
-     * pause per byte doubles each time the range grows by another eighth of its size limit, up to 2 µs.
+     * {@return how long the writer of a part should pause, so that splitting can keep up with the range's growth} Above
+     * the size limit, the pause per byte doubles each time the range grows by another eighth of that limit. The pause
+     * is at most 2 µs per byte.
      */
     long pauseNanos(Part part, long rangeBytes) {
         if (slowAbove <= 0 || rangeBytes <= slowAbove) {

@@ -48,9 +48,9 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     private long lastTransfer;
 
     /**
-     * The highest clock value of any range, as reported by the hosts. Each range assigns timestamps from its own clock.
-     * Clients use it as the minimum timestamp of their snapshot reads. It is not part of this state machine's
-     * snapshots, because the hosts report it again.
+     * The highest clock value of any range, as reported by the hosts. (Each range assigns timestamps from its own
+     * clock.) Clients use this value as the minimum timestamp of their views (snapshot reads). The value is not saved
+     * in this state machine's snapshots, because the hosts report it again.
      */
     private long highestClock;
 

@@ -49,7 +49,7 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     /**
      * Creates the factory without opening the store.
      *
-     * @param hosts maps the name of a range's group to the replica's access to its host
+     * @param hosts returns the host's services for the replica of a range, given the name of the range's group
      */
     public DiskRanges(RangeStore location, long cacheBytes, Function<String, ReplicaHost> hosts) {
         this.location = location;
@@ -142,9 +142,9 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     /**
-     * {@return whether a replica with a cache of this size must free it now} A quarter of the budget is divided equally
-     * among the replicas, and each may always keep its share. A large replica thus cannot prevent a small one from
-     * caching.
+     * {@return whether a replica whose cache has the given size must empty that cache now} A quarter of the budget is
+     * divided equally among the replicas, and each may always keep its share. A large replica thus cannot prevent a
+     * small one from caching.
      */
     boolean mustEvict(long ownBytes) {
         return cachedBytes.get() > cacheBytes / 4 * 3 && ownBytes > cacheBytes / 4 / Math.max(1, open.size());

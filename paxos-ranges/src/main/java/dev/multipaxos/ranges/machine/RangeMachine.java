@@ -87,8 +87,8 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     }
 
     /**
-     * Completes a response. A range that still uses format 1 of the messages does not state its format in the response.
-     * Replicas compare their responses, so the bytes must equal those from earlier library versions.
+     * Adds the range's clock and message format to a response. Format 1 is left out, because replicas compare their
+     * responses, and the bytes must equal those from a replica that runs an earlier library version.
      */
     private Answer complete(Answer.Builder answer) {
         return answer.setClock(state.clock)

@@ -50,7 +50,8 @@ final class Versions {
 
     /**
      * The queue for garbage collection. Every version that is a deletion or overwrites an older version is in this
-     * queue or in {@code keptDeletions}. Both queues may also have entries for versions that no longer exist.
+     * queue or in {@code keptDeletions}, which holds the deletions whose removal was postponed by a transfer of keys.
+     * Both queues may also have entries for versions that no longer exist.
      */
     private final ExpiryQueue hiding;
 

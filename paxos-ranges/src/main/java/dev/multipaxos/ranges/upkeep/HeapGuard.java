@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the ranges of a host from growing when they reach their share of its heap. A follower cannot refuse a command
- * on its own, because all replicas must reach the same result. The guard therefore proposes a <i>claim</i> to each
- * range that grows. The claim makes all replicas discard their overwritten versions (their history) and, if that is not
- * enough, refuse new data. The claim expires unless it is renewed. Thread-safe.
+ * Stops the ranges on a host from growing once they together reach the host's heap limit for range data. A follower
+ * cannot refuse a command on its own, because all replicas must reach the same result. The guard therefore proposes a
+ * <i>claim</i> to each range that grows. The claim makes all replicas discard their overwritten versions (their
+ * history) and, if that is not enough, refuse new data. The claim expires unless it is renewed. Thread-safe.
  */
 public final class HeapGuard {
 
@@ -89,7 +89,8 @@ public final class HeapGuard {
 
     /**
      * Proposes the claim to a range. That is possible only if all hosts support format 2 of the requests. A host that
-     * leads no range may not know this yet, and first asks the directory (the group that maps keys to ranges).
+     * leads no range may not know yet whether they do, and then first asks the directory (the group that maps keys to
+     * ranges).
      */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()

@@ -32,7 +32,8 @@ final class SplitMergePolicy {
     /** If an oversized range has not split, the search for a split point is repeated at this interval. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
-    private static final long SLOWDOWN_CLAIM = 2; // All leaders use this id.
+    // The id of the claim (a request to the range) that slows down the range's writers. All leaders use the same id.
+    private static final long SLOWDOWN_CLAIM = 2;
     private static final long SLOWDOWN_RENEW_NANOS = 5_000_000_000L;
     private static final long SLOW_ABOVE_MIN = 8 << 20;
 

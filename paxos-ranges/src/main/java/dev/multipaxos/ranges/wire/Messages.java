@@ -31,8 +31,8 @@ public final class Messages {
     public static final int FORMAT = 1;
 
     /**
-     * The format that adds updates (checks and additions), claims (such as key reservations) and batches of requests.
-     * It is used only when all hosts can read it.
+     * The format that adds updates (a transaction's {@code require} and {@code add}), claims (such as key reservations)
+     * and batches of requests. It is used only when all hosts can read it.
      */
     public static final int FORMAT_2 = 2;
 

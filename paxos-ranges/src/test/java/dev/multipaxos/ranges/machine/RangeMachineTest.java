@@ -61,7 +61,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_read_lock_on_a_span_blocks_writers_even_past_the_end_of_a_nested_locked_span() {
+    void a_read_lock_blocks_writers_in_its_whole_span_even_if_a_smaller_locked_span_lies_inside() {
         Part.Builder part = Part.newBuilder();
         Stream.of(keys("c", "d"), keys("b", "f"), keys("h", "i"))
                 .forEach(keys -> part.addReadsBuilder().setKeys(keys));
@@ -112,7 +112,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_page_ends_at_its_size_limit_or_after_many_deletions_and_returns_the_next_key() {
+    void a_read_that_stops_at_the_page_size_or_after_many_deleted_keys_reports_where_to_continue() {
         IntStream.range(0, 4).forEach(key -> range.put("a" + key, "x".repeat(Reads.PAGE_BYTES / 2)));
         IntStream.rangeClosed(0, Reads.EXAMINED_MAX).forEach(key -> range.put("b" + (100_000 + key), null));
         Read.Builder read = Read.newBuilder().setLimit(100);

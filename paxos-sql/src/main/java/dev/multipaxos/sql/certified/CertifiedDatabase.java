@@ -102,7 +102,7 @@ public final class CertifiedDatabase {
         lastChanges.store(own);
     }
 
-    /** Removes the triggers and statements from the connection, before the upgrade. */
+    /** Drops the change-capture triggers and clears the cached prepared statements, before the upgrade to format 2. */
     public void retire() throws SQLException {
         users.clear();
         own.clear();

@@ -44,7 +44,8 @@ final class CheckExpression {
     private final int close;
     private final List<Argument> timeValues = new ArrayList<>();
     private final List<Argument> modifiers = new ArrayList<>();
-    private final List<Integer> omittedTimeValues = new ArrayList<>(); // the indexes of the closing parentheses
+    // For each call of a date function that omits its time value, the index of the call's closing parenthesis.
+    private final List<Integer> omittedTimeValues = new ArrayList<>();
 
     /** Parses the expression after the keyword CHECK, which is the token at the given index. */
     CheckExpression(SqlText statement, int keyword) {
@@ -139,8 +140,8 @@ final class CheckExpression {
 
     /**
      * {@return the expression in parentheses, with a fixed time in place of the clock and UTC as the time zone} The
-     * result checks each date argument while it is evaluated. Replacing literals in the text would not be enough,
-     * because a column can hold the text 'now', too.
+     * returned SQL tests the arguments of date functions at run time, and replaces values such as 'now'. Replacing
+     * literals in the text would not be enough, because a column can hold the text 'now', too.
      */
     String at(Instant time) {
         String literal = "'" + TIME.format(time) + "'";

@@ -18,7 +18,8 @@ import java.util.Map;
  */
 final class VirtualColumns {
     private final Connection connection;
-    private final Map<String, String> definitions = new LinkedHashMap<>(); // of the reduced tables, by name
+    // The complete definitions of the tables from which columns were omitted, by table name.
+    private final Map<String, String> definitions = new LinkedHashMap<>();
 
     VirtualColumns(Connection connection) {
         this.connection = connection;

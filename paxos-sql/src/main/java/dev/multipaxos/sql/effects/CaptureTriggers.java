@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the temporary triggers that report the keys of a table's changed rows. Reporting the key of an unchanged row
- * is harmless, because the row's final image (its stored values) is read afterwards. Wherever a key is known before the
- * change, it is therefore reported early, by a BEFORE trigger. SQLite runs temporary triggers before all others, so no
+ * is harmless, because the row's final image (its stored values) is read afterwards. A key that is known before the
+ * change is therefore reported early, by a BEFORE trigger. SQLite runs temporary triggers before all others, so no
  * RAISE in another trigger can skip that report.
  *
  * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new

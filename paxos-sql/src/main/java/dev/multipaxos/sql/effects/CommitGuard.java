@@ -9,7 +9,8 @@ import java.util.UUID;
 import org.sqlite.SQLiteConfig;
 
 /**
- * Keeps a connection from committing, and thereby lets it check deferred foreign keys without ending its transaction.
+ * Makes COMMIT fail on a connection. The connection can then run COMMIT to check deferred foreign keys, without ending
+ * its transaction.
  *
  * <p>The connection attaches a small in-memory database, on which a second connection holds a read lock. BEGIN
  * IMMEDIATE includes that database in the transaction. COMMIT first checks the deferred constraints, and then fails to

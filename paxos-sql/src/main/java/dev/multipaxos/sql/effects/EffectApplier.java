@@ -76,8 +76,7 @@ public final class EffectApplier {
     }
 
     /**
-     * Stores a chunk, which is a part of a large batch. The leader must have executed that batch directly after the
-     * last applied batch.
+     * Stores a chunk, which is a part of a large batch. That batch must be the next one to apply, as in {@link #apply}.
      */
     public void store(Chunk chunk) throws SQLException {
         String sql = "REPLACE INTO paxos_chunk VALUES(?,?,?)";
@@ -90,7 +89,8 @@ public final class EffectApplier {
     }
 
     /**
-     * Applies a batch. The leader must have executed it directly after the last applied batch.
+     * Applies a batch. It must be the batch that the leader executed next after the batch that this member applied
+     * last.
      *
      * @param aloneInTransaction whether nothing else has been written in the open transaction
      * @return null on success; otherwise why every member rejects the batch. No leader produces such a batch

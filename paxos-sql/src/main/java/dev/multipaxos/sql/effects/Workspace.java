@@ -173,7 +173,7 @@ public final class Workspace implements AutoCloseable {
      * overridden, because inside a trigger it must count the rows of the trigger's own statements.
      */
     void restoreChanges(ParsedStatement statement) throws SQLException {
-        if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.
+        if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // A DROP may leave changes() as it was.
                         || catalog().countsChanges()
                         || statement.countsChanges())
                 && statements.database().changes() != changes) {

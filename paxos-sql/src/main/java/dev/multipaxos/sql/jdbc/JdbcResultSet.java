@@ -114,7 +114,8 @@ final class JdbcResultSet extends ResultSetGetters {
             for (int i = 0; i < labels.size(); i++) {
                 columnsByLabel.putIfAbsent(labels.get(i), i + 1);
             }
-            if (sql.isEmpty() && labels.size() == 1) { // Applications written for sqlite-jdbc read a key by this label.
+            // Applications written for sqlite-jdbc read a generated key by the label "last_insert_rowid()".
+            if (sql.isEmpty() && labels.size() == 1) {
                 columnsByLabel.putIfAbsent(Outcome.ROWID_LABEL, 1);
             }
         }

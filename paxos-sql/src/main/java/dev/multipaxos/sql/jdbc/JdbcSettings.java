@@ -31,7 +31,7 @@ import org.sqlite.SQLiteConfig.DatePrecision;
 public final class JdbcSettings {
     public static final String PREFIX = "jdbc:multipaxos:";
 
-    /** The prefix that the metadata reports. jOOQ selects its dialect by the word "sqlite" in the URL. */
+    /** The URL prefix that JDBC metadata reports. jOOQ selects its dialect by the word "sqlite" in the URL. */
     private static final String REPORTED_PREFIX = PREFIX + "sqlite:";
 
     private static final List<String> CONNECTION_SETTINGS = List.of(
