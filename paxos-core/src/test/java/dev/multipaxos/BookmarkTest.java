@@ -25,7 +25,10 @@ class BookmarkTest {
         assertThat(Bookmark.parse(seen.token()).slot()).isEqualTo(Long.MAX_VALUE);
     }
 
-    /** The read must reflect a bookmark, which is given in its text form {@code group.slot}. */
+    /**
+     * A read from group 7 must reflect a bookmark, which is given in its text form {@code group.slot}. The read can be
+     * local only if the bookmark is empty or holds a known slot of group 7.
+     */
     @ParameterizedTest
     @CsvSource({
         "0.0, LOCAL, 0",

@@ -113,7 +113,7 @@ class HostHealthTest {
     }
 
     @Test
-    void many_stopped_groups_give_one_warning_and_their_names_can_be_omitted() {
+    void many_stopped_groups_are_reported_in_one_warning_with_or_without_their_names() {
         host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 900, List.of("alice", "bob"), "overdrawn"));
 
         assertThat(host.status().health().toString())

@@ -86,7 +86,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void a_rebuild_a_lagging_node_and_a_stalled_state_machine_are_each_reported() {
+    void a_node_reports_that_it_is_rebuilding_is_lagging_or_has_a_stalled_state_machine() {
         assertThat(reasons(follower().rebuilding(true))).containsExactly(Reason.REBUILDING);
         assertThat(reasons(follower().knownUpTo(50_000).executedSlot(20_000))).containsExactly(Reason.LAGS);
         assertThat(reasons(follower().knownUpTo(50_000).executing(Duration.ofSeconds(7))))

@@ -33,7 +33,7 @@ class RequestTableTest {
     }
 
     @Test
-    void a_repeated_request_returns_its_first_result_until_it_expires_and_never_runs_again() {
+    void a_repeated_request_is_not_executed_again_before_or_after_its_first_result_expires() {
         Outcome<Long> first = deposit(at(0), id(0), 5);
         assertThat(first).isEqualTo(new Outcome<>(State.EXECUTED, 5L));
         assertThat(deposit(at(100), id(0), 5)).isEqualTo(first);
@@ -51,7 +51,7 @@ class RequestTableTest {
     }
 
     @Test
-    void a_full_table_or_a_wrong_clock_refuses_new_requests_and_keeps_the_outcomes() {
+    void a_new_request_is_refused_if_the_table_is_full_or_the_clock_of_the_caller_is_ahead() {
         assertThat(deposit(at(0), id(101), 1).state()).isEqualTo(State.CLOCK_AHEAD);
         for (int i = 0; i < 3; i++) {
             deposit(at(0), id(i), 1);

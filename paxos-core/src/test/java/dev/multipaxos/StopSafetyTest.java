@@ -137,7 +137,10 @@ class StopSafetyTest {
         assertThat(safety().isSafe()).isTrue();
     }
 
-    /** A missing encryption key affects only its own member, but an expired certificate affects all members. */
+    /**
+     * If a member lacks an encryption key, stopping that member is unsafe. If its certificate has expired, stopping any
+     * member is unsafe.
+     */
     @Test
     void a_missing_key_or_an_expired_certificate_makes_stopping_unsafe() {
         cluster(3);

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession<C extends NumberedCall> {
 
     /**
-     * Holds the calls with sequence numbers from {@code from} on, indexed by sequence modulo the size. When a ring is
-     * full, a larger ring is created for new calls. The earlier calls stay in the previous ring, because another thread
-     * may be removing them concurrently.
+     * A circular buffer of the calls whose sequence number is at least {@code from}, indexed by sequence number modulo
+     * the buffer size. When a ring is full, a larger ring is created for new calls. The earlier calls stay in the
+     * previous ring, because another thread may be removing them concurrently.
      */
     private record Ring<C>(
             AtomicReferenceArray<@Nullable C> calls,

@@ -165,8 +165,8 @@ public interface DurableStorage extends AutoCloseable {
     /**
      * Stores the requirements that a node must meet to open this storage, such as a minimum version of the library.
      * They replace the previous requirements. At startup, the node reads the requirements before it reads any record.
-     * Once requirements are stored, an older version of the storage implementation that does not know about them must
-     * refuse to open the storage. The method is called rarely, under the same rules as {@link #append}. The default
+     * An older version of the storage implementation may not know about requirements. Such a version must refuse to
+     * open a storage that has any. The method is called rarely, under the same rules as {@link #append}. The default
      * implementation does not store the requirements, so a node discovers an unsupported record only when replay
      * reaches that record.
      *
@@ -263,12 +263,12 @@ public interface DurableStorage extends AutoCloseable {
     long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws StorageException;
 
     /**
-     * Deletes a group's obsolete records. A record is obsolete if it touches only slots up to {@code upTo}. A record
-     * that touches no slot, such as a promise, is obsolete if it lies before {@code restatedFrom}. Whole segments
-     * (journal files) are deleted in the background, and the last {@code keepBytes} of the journal are always kept. All
-     * appended records, and the new value of {@link #trimmedUpTo}, are durable before anything is deleted. The method
-     * is called under the same rules as {@link #append}. It waits until one small file has been written, but does not
-     * wait for the deletion.
+     * Deletes a group's obsolete records. A record that touches slots is obsolete if none of them is above {@code
+     * upTo}. A record that touches no slot, such as a promise, is obsolete if it lies before {@code restatedFrom}.
+     * Whole segments (journal files) are deleted in the background, and the last {@code keepBytes} of the journal are
+     * always kept. All appended records, and the new value of {@link #trimmedUpTo}, are durable before anything is
+     * deleted. The method is called under the same rules as {@link #append}. It waits until one small file has been
+     * written, but does not wait for the deletion.
      *
      * @param group the group
      * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is

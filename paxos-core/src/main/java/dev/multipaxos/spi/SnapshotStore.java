@@ -93,7 +93,7 @@ public interface SnapshotStore {
      * Starts writing a snapshot that will be unverified ("on trial") when it is committed. An unverified snapshot has
      * not been restored successfully yet. Until {@link #settle} promotes the snapshot, {@link #latest} does not return
      * it, and the previous snapshot is retained. Only the newest snapshot of a group can be unverified.
-     * <p>The default implementation does not support trial restores, and creates a snapshot that takes effect
+     * <p>The default implementation does not support unverified snapshots, and creates a snapshot that takes effect
      * immediately. With such a store, there is no fallback if {@code restore} cannot read the snapshot.
      *
      * @param group the group

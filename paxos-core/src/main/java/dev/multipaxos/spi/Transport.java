@@ -371,7 +371,7 @@ public interface Transport extends AutoCloseable {
 
         /**
          * Runs a task after the thread has next polled its connections, so that a series of long tasks does not starve
-         * them. The default implementation calls {@link #execute}.
+         * the connections. The default implementation calls {@link #execute}.
          *
          * @param task the task, which must not throw
          */
@@ -393,7 +393,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Offers one of the transport's I/O threads to run the node's event loop. Sharing the thread saves thread switches
+     * Offers one of the transport's I/O threads to run the node's event loop. Sharing the thread avoids thread switches
      * between receiving and sending. The node calls this method once, after {@link #start}. The node's tasks on the
      * thread are short and never block. After the last task has finished, another thread calls {@link #close}.
      *

@@ -4,9 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bootstrap configuration of a cluster, also called its founding record. Its settings are either immutable or
- * change only through the log. Nodes with different founding records never communicate, because different quorums or
- * pipeline windows could let them choose two values for one slot.
+ * The bootstrap configuration of a cluster, also called its founding record. Each of its settings either never changes
+ * or changes only through the log. Nodes with different founding records never communicate, because different quorums
+ * or pipeline windows could let them choose two values for one slot.
  *
  * @param group the group
  * @param alpha the pipeline window: the maximum number of slots in flight

@@ -77,8 +77,9 @@ class ChangingLeadersTest {
     }
 
     /**
-     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that node 1 proposed. Node 1 then receives the
-     * delayed votes of nodes 2 and 3, and learns that it is the only voter from slot 3 on.
+     * Node 1 proposes a change that makes it the only voter from slot 3 on, and then a command. Nodes 2 and 3 vote for
+     * both, but their votes are delayed. Node 1 starts a read, while nodes 2 and 3 elect node 2 and choose the command.
+     * When the votes arrive, node 1 learns that it is the only voter, but it must not confirm that read alone.
      */
     @Test
     void a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round() {

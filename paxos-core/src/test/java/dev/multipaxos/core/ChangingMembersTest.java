@@ -239,7 +239,7 @@ class ChangingMembersTest {
         /**
          * Replaces a node with its twin, or switches back to the original node. A twin is a second process with the
          * same id and another data directory. Initial members have no twins, because the storage id of an initial
-         * member is recorded from the start, and its peers would reject a twin.
+         * member is recorded at bootstrap, and its peers would reject a twin.
          */
         private void switchToTwin(Cluster.Node node) {
             if (node.id <= founders) {

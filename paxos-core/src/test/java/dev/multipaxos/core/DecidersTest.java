@@ -58,8 +58,8 @@ class DecidersTest {
 
     /**
      * The change in slot 1 makes node 4 the only voter, and slot 2 is chosen with node 4's vote. Node 1 has voted in
-     * slot 1 and learns of a vote in slot 3. Node 1 does not know yet which configuration applies to slot 2, and must
-     * not propose there until it does.
+     * slot 1. When it campaigns, it learns of a vote in slot 3. Node 1 does not know yet which configuration applies to
+     * slot 2, and must not propose there until it does.
      */
     @Test
     void a_recovered_value_beyond_the_window_is_not_proposed_until_the_configuration_for_that_slot_is_known() {

@@ -19,7 +19,7 @@ class FetchTest {
     }
 
     @Test
-    void the_timeout_stays_capped_after_hundreds_of_duplicate_responses_and_resets_after_catching_up() {
+    void duplicate_responses_double_the_request_timeout_up_to_a_maximum_until_it_is_reset() {
         for (int duplicates = 0; duplicates < 300; duplicates++) {
             fetch.ask(1, 7);
             assertThat(ticksUntilRequest()).isEqualTo((int) Math.min(3 * Math.pow(2, duplicates), 40));

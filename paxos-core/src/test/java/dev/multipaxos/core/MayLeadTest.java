@@ -12,7 +12,7 @@ class MayLeadTest {
     private final Cluster cluster = Cluster.of(1, 2, 3);
 
     @Test
-    void a_node_that_may_not_lead_does_not_campaign_and_still_votes() {
+    void a_node_that_may_not_lead_still_votes_but_does_not_campaign() {
         cluster.step(1, new Input.MayLead(false));
         for (int i = 0; i < 10 * cluster.parameters.electionTicks(); i++) {
             cluster.tick(1);

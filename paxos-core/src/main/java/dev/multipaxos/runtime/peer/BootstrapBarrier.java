@@ -129,9 +129,9 @@ public final class BootstrapBarrier {
      * directory.
      *
      * <p>The peer may instead know this node by a different storage id. A node that joined later then stops, because
-     * the peer has read that id in the log. An initial member stops only if its own storage id is not confirmed yet.
-     * Once it is confirmed, a majority has recorded it as the node's first storage id, so the other id must have come
-     * from a duplicate process.
+     * the peer has read that other id in the log. An initial member stops only if its own storage id is not confirmed
+     * yet. A confirmed id has been recorded by a majority as the node's first storage id, so the other id must have
+     * come from a duplicate process.
      *
      * @param refusal the peer's refusal, which refers to this storage
      * @return the exception that stops the node; null if the node continues

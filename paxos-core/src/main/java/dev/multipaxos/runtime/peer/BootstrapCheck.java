@@ -201,8 +201,8 @@ public record BootstrapCheck(
     /**
      * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
      * were given, without normalizing them. If this node has connected to peers whose founding record has such
-     * addresses, it keeps the same spelling, so that the records match. Those peers may have voted, in which case they
-     * cannot change their founding record.
+     * addresses, this node also stores its addresses as given, so that the records match. Those peers may have voted,
+     * in which case they cannot change their founding record.
      *
      * @param met the peers that are recorded in this node's journal, each with its cluster id
      * @return the configuration of this start; this object if no correction is needed

@@ -83,9 +83,8 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * Declares that the members run on hosts. Even an offline member is then known to support
-     * {@link FeatureLevels#EVENTS}, and the levels that the hosts have agreed on in their catalog (the group of all
-     * hosts).
+     * Declares that the members run on hosts. Even an offline member is then known to support both {@link
+     * FeatureLevels#EVENTS} and the levels that the hosts have agreed on in their catalog (the group of all hosts).
      */
     public void trust(ClusterFeatureLevels catalog) {
         ofHosts = catalog;
@@ -101,7 +100,9 @@ public final class FeatureLevelUpgrade {
         ordersCommands = true;
     }
 
-    /** Requests a library level for the hosts' catalog. Its leader raises the level once all hosts support it. */
+    /**
+     * Requests a library level for the hosts' catalog. The catalog's leader raises the level once all hosts support it.
+     */
     public void wantOfHosts(int level) {
         levelOfTypes = Math.max(levelOfTypes, level);
     }
@@ -221,7 +222,7 @@ public final class FeatureLevelUpgrade {
 
     /**
      * {@return the levels that all members support; {@link FeatureLevels#NONE} if any member is offline or does not
-     * support raising levels}
+     * support raising levels} On hosts, an offline member instead counts with the levels that {@link #trust} describes.
      */
     private FeatureLevels common(FeatureLevels known) {
         Set<Integer> reached = connected.get();

@@ -90,8 +90,8 @@ public final class Handshake {
 
     /**
      * Returns the known state of a node's storage. An initial member is pinned to its first storage id until the log
-     * records a storage id for that member. Any other node is not bound to its first storage id; only the log
-     * determines that id. Otherwise a second process with the same node id could lock out the legitimate node by
+     * records a storage id for that member. For a node that joins later, only the log determines the valid storage id.
+     * If such a node were pinned at first contact, a second process with the same node id could lock it out by
      * connecting first.
      */
     private KnownStorage known(int node, long storageId) {
@@ -104,8 +104,9 @@ public final class Handshake {
     }
 
     /**
-     * Copies a peer's storage information from the catalog's node on this host, which has already completed a handshake
-     * with the peer's host. The members of a hosted group perform no handshake of their own.
+     * Takes a peer's storage information from another handshake. When a host (a process) runs many groups, their
+     * members perform no handshake of their own. They rely on the handshake that this host has already completed with
+     * the peer's host.
      *
      * @param node the peer
      * @param judge the handshake that admitted the peer's host
@@ -295,8 +296,8 @@ public final class Handshake {
 
     /**
      * {@return whether a peer's state is known to come from this cluster's log} For that, the peer must run a library
-     * version that refuses to start with a state machine's store from another cluster. Also, if this node knows the
-     * cluster's {@link InstanceId}, the peer must know one too.
+     * version that refuses to start if the state machine's database comes from another cluster. Also, if this node
+     * knows the cluster's {@link InstanceId}, the peer must know one too.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);

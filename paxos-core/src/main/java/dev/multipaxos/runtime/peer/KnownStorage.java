@@ -109,7 +109,7 @@ final class KnownStorage {
     /**
      * Checks the peer's {@link RestartPoint}. The peer sets a new restart point at its first start after it has had
      * contact with another node. Any run that this node has observed had such contact. If the restart point has
-     * changed, it must therefore be later than all those runs.
+     * changed, the new point must therefore be later than every run that this node has observed.
      */
     private @Nullable String problem(RestartPoint point) {
         if (point.token() == restartToken) {

@@ -160,9 +160,9 @@ public final class Sessions {
 
     /**
      * {@return the log time at which the leader should propose a batch even if it has no command; {@link
-     * Long#MAX_VALUE} if no such batch is needed} A client's inactivity counts toward the timeout only while the
-     * cluster is available, and batches are the only evidence that the cluster was available between two outages. The
-     * leader therefore proposes such batches while any client has stayed silent through more than one outage.
+     * Long#MAX_VALUE} if no such batch is needed} A client's inactivity counts toward the session timeout only while
+     * the cluster is available, and batches are the only evidence that the cluster was available between two outages.
+     * The leader therefore proposes such batches while any client has stayed silent through more than one outage.
      */
     public long nextTickMillis() {
         return suspects == 0 ? Long.MAX_VALUE : logTimeMillis + TICK_MILLIS;

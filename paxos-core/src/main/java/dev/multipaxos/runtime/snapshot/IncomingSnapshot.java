@@ -119,7 +119,10 @@ final class IncomingSnapshot {
         ask(nowNanos);
     }
 
-    /** Continues to compare local files, or retries if no chunk has arrived within the retry interval. */
+    /**
+     * If the snapshot is a checkpoint (a set of database files), continues to look for files that this node already
+     * has. Otherwise, or once that is done, repeats the request if no chunk has arrived within the retry interval.
+     */
     void onTime(long nowNanos) {
         if (checkpoint != null && checkpoint.hasLocalWork()) {
             checkpoint.readLocal();

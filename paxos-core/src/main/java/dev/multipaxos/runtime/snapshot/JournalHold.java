@@ -4,10 +4,10 @@ import dev.multipaxos.Retention;
 import java.util.ArrayDeque;
 
 /**
- * Limits how much of the journal is retained for members that are receiving a snapshot, and will need the log after
- * that snapshot next. Without a limit, the journal would grow indefinitely if a running member caught up more slowly
- * than the log grows. A member that exceeds the limit needs a newer snapshot, so the limit is generous: only a member
- * that is unlikely ever to catch up reaches it. Owned by the event loop.
+ * Limits how much of the journal is retained for a member that is receiving a snapshot. Such a member next needs the
+ * log that follows the snapshot. Without a limit, the journal would grow indefinitely if a running member caught up
+ * more slowly than the log grows. A member that exceeds the limit needs a newer snapshot, so the limit is generous:
+ * only a member that is unlikely ever to catch up reaches it. Owned by the event loop.
  */
 final class JournalHold {
 

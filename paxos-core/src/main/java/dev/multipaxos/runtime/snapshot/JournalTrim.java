@@ -117,9 +117,9 @@ public final class JournalTrim {
      * after {@code position}.
      */
     void stored(long slot, long position) {
-        // A snapshot is useless once the log after it is gone. Delete only the snapshots that the previous trim has
-        // passed, and not those that this trim passes. The storage retains the end of the trimmed log for a while, and
-        // a member may be about to request such a snapshot.
+        // A snapshot is useless once the log after it is gone. Delete only the snapshots that end before the slot of
+        // the previous trim. A later snapshot stays useful even after this trim, because the storage retains the end of
+        // the trimmed log for a while, and a member may be about to request that snapshot.
         long obsolete = Math.min(slot, trimmedUpTo);
         if (obsolete > 0) {
             discardedUpTo = Math.max(discardedUpTo, obsolete - 1);

@@ -149,8 +149,8 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Discards or promotes the unverified snapshot if the state machine's {@code restore} has read only a part of it at
-     * startup. Called before this job's thread starts.
+     * Handles an unverified snapshot that the state machine's {@code restore} read only in part at startup. The
+     * snapshot is promoted if the node needs it, and is otherwise discarded. Called before this job's thread starts.
      *
      * @param isNeeded whether the log alone cannot reproduce the snapshot's state, in which case the snapshot is
      *     promoted

@@ -123,8 +123,8 @@ final class SnapshotVerification {
     }
 
     /**
-     * If {@code restore} is known to fail, the period continues until a restore succeeds. Meanwhile the disk may fill
-     * up. The node then rejects new commands, but no commands are lost.
+     * Ends the verification period, unless {@code restore} is known to fail. In that case the period continues until a
+     * restore succeeds. Meanwhile the disk may fill up. The node then rejects new commands, but no commands are lost.
      */
     private void end(String why) {
         if (isOn && failed) {

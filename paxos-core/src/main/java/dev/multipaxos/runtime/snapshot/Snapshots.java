@@ -196,8 +196,8 @@ public final class Snapshots {
 
     /**
      * Lets the next snapshot replace every part of the journal that is unencrypted or uses an old key. After that
-     * replacement, the node cannot fall back on the log if {@code restore} fails. An ordinary snapshot therefore
-     * replaces these parts only after {@code restore} has worked once.
+     * replacement, the node cannot fall back on the log if {@code restore} fails. By default, these parts are therefore
+     * replaced only after {@code restore} has worked once.
      *
      * @param evenIfUnproved whether to replace these parts even if no snapshot has been restored yet
      * @return false if such a part of the journal has to stay

@@ -166,9 +166,9 @@ final class DiscoveryRules {
             }
         }
         for (Initialized node : initialized.values()) {
-            // An empty directory normally belongs to an initial member that has not started yet. But once some member
-            // votes, it may instead replace a lost directory. That lost directory may have held the only evidence that
-            // this node's id was already used.
+            // If another initial member has an empty directory, that member has normally not started yet. But once any
+            // member may vote, the empty directory could be the replacement for a lost one. The lost directory may have
+            // held the only evidence that this node's id was already used.
             if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
                 return 0;
             }

@@ -17,8 +17,7 @@ import java.util.List;
  * @param address the member's advertised address; empty if the member is reached through its host
  * @param zone the member's zone; empty if it has none
  * @param priority the leader priority
- * @param forgetsRefusal whether to start even if this data directory holds a record that the other members have refused
- *     it
+ * @param forgetsRefusal whether to start even if this data directory has recorded that the other members refused it
  * @param cluster the name of the cluster if the member joins automatically; otherwise empty
  */
 public record MemberStart(

@@ -5,7 +5,7 @@ package dev.multipaxos.runtime.startup;
  * event loop.
  */
 public interface Participation {
-    /** The instance for a node that has no such checks, and so takes part from the start. */
+    /** The instance for a node that has no such checks, and so takes part in the protocol immediately. */
     Participation FULL = new Participation() {};
 
     /**

@@ -42,7 +42,7 @@ public final class SeedCheck implements Participation {
     private final LongSupplier instanceId;
     private final List<String> seeds;
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
-    // maps each seed of another cluster to a description
+    // maps each seed that belongs to another cluster to a description of the mismatch
     private final Map<String, String> foreign = new ConcurrentSkipListMap<>();
     private final long soleMemberTop; // the highest slot known at startup; -1 unless this node is the only member
     private volatile @Nullable String outdated;

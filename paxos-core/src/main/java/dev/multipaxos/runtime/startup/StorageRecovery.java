@@ -389,11 +389,11 @@ public final class StorageRecovery {
     }
 
     /**
-     * Writes an {@code Installed} record for the state machine's initial slot, if the journal does not show how the
-     * state machine got that far. The record keeps this node's votes up to that slot from being mistaken for the chosen
-     * values. The state can be ahead of the journal in two cases. A snapshot from another member may have become
-     * durable before the record of its installation did. Or the state machine's own store may hold the effect of a
-     * chosen value while the journal still holds this node's vote for another value.
+     * Writes an {@code Installed} record if the state machine starts at a slot that the journal does not account for.
+     * The record keeps this node's votes up to that slot from being mistaken for the chosen values. The state can be
+     * ahead of the journal in two cases. A snapshot from another member may have become durable before the record of
+     * its installation did. Or the state machine's own store may hold the effect of a chosen value while the journal
+     * still holds this node's vote for another value.
      */
     private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.vouchesFor(slot)

@@ -51,7 +51,7 @@ public sealed interface BackupEntry {
     /**
      * Ends a full backup.
      *
-     * @param isConsistent whether all groups had the backed-up state at one moment
+     * @param isConsistent whether there was a single moment at which every group had the state that the backup holds
      */
     record End(boolean isConsistent) implements BackupEntry {}
 }

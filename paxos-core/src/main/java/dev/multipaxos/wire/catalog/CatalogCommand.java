@@ -46,7 +46,7 @@ public sealed interface CatalogCommand {
 
     /**
      * Reports that a move is complete: the group's members now match its remaining placements (the assignments of its
-     * replicas to hosts). {@code number} is the number of the change that has completed.
+     * replicas to hosts). {@code number} identifies the move ({@link GroupEntry.Change#number}).
      */
     record Moved(int group, int number) implements CatalogCommand {}
 

@@ -55,8 +55,8 @@ public record GroupEntry(
 
     /**
      * The value of {@code replicas} if the wanted number is unknown. Format 1 of the catalog did not store that number.
-     * The actual number does not reveal it: a group may have fewer replicas than the default because the application
-     * requested that size, or because there were too few hosts.
+     * The wanted number cannot be inferred from the actual number: a group may have fewer replicas than the default
+     * because the application requested that size, or because there were too few hosts.
      */
     public static final int UNSTATED = 0;
 

@@ -279,9 +279,9 @@ public sealed interface ClientMessage {
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, or empty. It is set if full disks would keep this
-     *     member from accepting commands even as the leader, and the member knows of no other member that could accept
-     *     them
+     * @param diskFull a human-readable description of the full disks, or empty. It is set if two conditions hold: full
+     *     disks would keep this member from accepting commands even as the leader, and the member knows of no other
+     *     member that could accept commands
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**

@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the frame of a {@link ClientMessage.Results} incrementally. This avoids allocating an object for each result,
- * and lists of such objects, which would cost 55 bytes of garbage for each command that a leader responds to. The
- * writer is reusable.
+ * Builds the frame of a {@link ClientMessage.Results} incrementally. This avoids allocating result objects and lists of
+ * them. Those allocations would cost 55 bytes of garbage for each command that a leader responds to. The writer is
+ * reusable.
  *
  * <p>Not thread-safe.
  */

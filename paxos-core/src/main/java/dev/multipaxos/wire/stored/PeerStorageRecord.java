@@ -54,8 +54,9 @@ public record PeerStorageRecord(
 
     /**
      * Merges this record with another record for the same storage id. The record that was written later need not have
-     * the higher numbers. It may be a mere copy of an old record, while an earlier library version has meanwhile run
-     * and recorded the peer's progress in the other record.
+     * the higher numbers. For example, a node writes one record, and is then run with an earlier library version, which
+     * notes the peer's progress in a second record. If the first record is copied afterwards, the copy is the latest
+     * record but has the lower numbers.
      *
      * @param other the other record; it is ignored if it is null or has a different storage id
      * @return a record with the higher of the two boot counts and the higher of the two positions

@@ -13,7 +13,7 @@ import java.util.List;
  *
  * @param lastNodeId the last node id that the log has assigned, or 0
  * @param cursors the positions of the consumers of the change feed, which is the stream of executed commands
- * @param skippedFrom the first slot from which {@code skipped} is complete; 0 if there is no list
+ * @param skippedFrom the first slot from which the list {@code skipped} is complete; 0 if no such list is kept
  * @param skipped the commands that are in the log but were not executed, in log order
  */
 public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long skippedFrom, List<Skipped> skipped) {
