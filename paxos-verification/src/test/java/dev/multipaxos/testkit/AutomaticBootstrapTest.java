@@ -92,7 +92,7 @@ class AutomaticBootstrapTest {
         awaitWhole();
     }
 
-    /** Waits until exactly the running nodes are members, and checks that each has the first write. */
+    /** Waits until exactly the running nodes are members, and checks that each has applied the test's first command. */
     private void awaitWhole() {
         await(Duration.ofMinutes(1), () -> {
             List<NodeStatus> all =
@@ -138,9 +138,12 @@ class AutomaticBootstrapTest {
                 .hasMessageContaining("belongs to cluster \"meta\"");
     }
 
-    /** New nodes wait if a majority of the directories are empty, or if a running member has the same address. */
+    /**
+     * A node with an empty data directory waits instead of replacing a member in two cases: a majority of the
+     * directories are empty, or a running member has the node's address.
+     */
     @Test
-    void only_a_minority_of_wiped_members_is_replaced_automatically() {
+    void wiped_members_are_replaced_automatically_only_if_they_are_a_minority() {
         bootstrap(3);
         awaitReason(start(9, "meta", addresses(3), "local:2"), "member 2 has this node's address");
         stop(9);

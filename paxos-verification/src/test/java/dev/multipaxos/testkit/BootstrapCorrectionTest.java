@@ -146,7 +146,7 @@ class BootstrapCorrectionTest {
 
     /**
      * The stored configuration has host names in mixed case, as an earlier library version wrote them. Nodes 1 and 2
-     * are serving. Node 3 has connected to both, but stopped before it was allowed to vote. It is then started with
+     * are serving. Node 3 has connected to both, but stopped before it was allowed to vote. Node 3 is then started with
      * another configuration, and finally with the original one.
      */
     @Test
@@ -227,8 +227,8 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * When earlier versions pin (durably record) a peer's storage id, they do not record the cluster to which the peer
-     * belongs.
+     * A storage id identifies a node's disk. Earlier library versions record a peer's storage id without the cluster to
+     * which the peer belongs.
      */
     @Test
     void a_storage_id_recorded_by_an_earlier_version_is_kept_after_a_correction_is_reverted() throws Exception {

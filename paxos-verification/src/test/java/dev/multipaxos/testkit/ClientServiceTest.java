@@ -144,7 +144,10 @@ class ClientServiceTest {
         }
     }
 
-    /** A nonce identifies a request to open a session. The node also has a session, for its own commands. */
+    /**
+     * A nonce identifies a request to open a session. The node opens a session too, for its own commands, and uses
+     * nonce 0 to mean that it has no such request pending.
+     */
     @Test
     void a_client_session_opened_with_nonce_zero_is_separate_from_the_session_of_the_node() throws Exception {
         try (Cluster cluster = new Cluster(1).startAll()) {

@@ -27,7 +27,7 @@ class FreshnessTest {
     }
 
     @Test
-    void a_read_on_any_member_sees_the_writes_of_a_bookmark_and_advances_it() {
+    void a_read_on_any_member_sees_the_writes_up_to_its_bookmark_and_advances_the_bookmark() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             Bookmark seen = new Bookmark();
             for (long sum = 1; sum <= 30; sum++) {

@@ -68,7 +68,7 @@ class FullHeapTest {
                 try {
                     fillHeap();
                 } catch (OutOfMemoryError e) {
-                    // Continue, and so take any memory that the library releases.
+                    // Keep allocating, so that any memory that the library releases is used up again.
                 }
             }
         }

@@ -150,7 +150,7 @@ class GroupHandleTest {
     }
 
     @Test
-    void a_bookmark_ahead_of_the_log_fails_the_read_and_names_its_slot() {
+    void a_read_with_a_bookmark_ahead_of_the_log_fails_with_an_error_that_names_the_slot() {
         Bookmark ahead = new Bookmark();
         group.propose("add", ahead).join();
         ahead.raise(1_000_000);

@@ -54,7 +54,7 @@ class GroupHooksTest {
 
     @ParameterizedTest
     @EnumSource(Way.class)
-    void commands_are_admitted_and_ordered_and_leader_work_follows_a_failover(Way way, @TempDir Path directory) {
+    void admission_ordering_and_leader_tasks_work_across_a_failover(Way way, @TempDir Path directory) {
         boolean isRemote = way == Way.PAXOS_CLIENT || way == Way.HOST_CLIENT;
         try (CalledGroup members = new CalledGroup(way, directory, Gate::new)) {
             List<LeaderTerm<String, Long>> terms = new CopyOnWriteArrayList<>();

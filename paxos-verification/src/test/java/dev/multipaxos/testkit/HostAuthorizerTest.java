@@ -42,7 +42,7 @@ import java.util.function.BiPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the permissions for single groups on a real host, which has the groups "open" and "secret". */
+/** Tests per-group permissions on a real host, which has the groups "open" and "secret". */
 class HostAuthorizerTest {
 
     private final String address;

@@ -157,7 +157,7 @@ class HostBackupTest {
     }
 
     @Test
-    void a_backup_fails_and_names_the_group_that_has_no_running_replica() throws IOException {
+    void a_backup_fails_with_an_error_that_names_the_group_without_a_running_replica() throws IOException {
         create(COUNTER, "healthy", 1);
         createOnlyOn(3, "lonely");
         old.stop(3);
@@ -171,8 +171,8 @@ class HostBackupTest {
     }
 
     /**
-     * One client increments the groups in turn. At any single moment, no group's sum therefore exceeds that of an
-     * earlier group, and the sums differ by at most one.
+     * Each group holds a counter, and one client increments the counters in a fixed order, round after round. At any
+     * moment, the counters therefore differ by at most one, and none exceeds a counter that precedes it in that order.
      */
     @Test
     void a_backup_of_ranges_under_load_has_the_state_of_one_moment() throws Exception {

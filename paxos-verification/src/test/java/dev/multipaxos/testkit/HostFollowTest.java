@@ -75,12 +75,12 @@ class HostFollowTest {
 
         @Override
         public void status(FollowStatus status) {
-            // The lag was measured slightly before now, so the time computed here may be too late. catchUp therefore
-            // also checks the files.
+            // The lag was measured slightly before now, so the time computed here may overstate how far the backup has
+            // got. catchUp() therefore also checks the files.
             complete = Instant.now().minus(status.lag());
         }
 
-        /** Waits until the directory is complete up to now. {@return that time} */
+        /** Waits until the backup has every command up to the time of this call, and returns that time. */
         Instant catchUp(Path backups) {
             Instant now = tick();
             Cluster.await(() -> task.isDone() || (complete.isAfter(now) && isComplete(backups, now)));

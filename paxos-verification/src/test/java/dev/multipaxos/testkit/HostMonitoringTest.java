@@ -134,7 +134,8 @@ class HostMonitoringTest {
             assertThat(hosts.get(1).status().health().toString())
                     .contains("groups are stopped", "cannot be decremented");
         }
-        // Closing a host logs its pending summaries. A slow run may add one summary.
+        // A host logs a repeated message once, and later logs a summary of the repetitions, at the latest when the host
+        // is closed. A slow run may log a second summary.
         List<String> errors = lines.stream()
                 .filter(line -> line.contains("stopped on host 1;"))
                 .toList();

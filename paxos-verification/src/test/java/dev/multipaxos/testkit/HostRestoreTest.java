@@ -61,7 +61,7 @@ class HostRestoreTest {
     }
 
     @Test
-    void a_slot_can_be_restored_only_for_one_group() throws IOException {
+    void restoring_to_a_slot_requires_selecting_one_group() throws IOException {
         try (NewHosts fresh = new NewHosts(directory.path(), 1);
                 Restoration restoration = Restoration.ofBackup(GOLDEN, 1)) {
             assertThatThrownBy(
@@ -88,8 +88,8 @@ class HostRestoreTest {
     }
 
     /**
-     * If the groups opened earlier, a host could vote in a group, be restored from the backup a second time, and then
-     * vote again without remembering its promises.
+     * If the groups opened before all hosts had connected, a host could vote in a group, be restored from the backup a
+     * second time, and then vote again without remembering its promises.
      */
     @Test
     void restored_groups_do_not_open_before_all_hosts_have_connected() throws IOException {
@@ -166,7 +166,10 @@ class HostRestoreTest {
         }
     }
 
-    /** {@return a storage that fails instead of making data durable, after doing so a number of times} */
+    /**
+     * {@return a storage whose first {@code steps} attempts to make data durable succeed, and whose later attempts
+     * fail}
+     */
     private static DurableStorage failingAfter(int steps, DurableStorage storage) {
         AtomicInteger left = new AtomicInteger(steps);
         return (DurableStorage) Proxy.newProxyInstance(

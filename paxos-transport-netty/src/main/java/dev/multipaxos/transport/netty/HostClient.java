@@ -96,7 +96,7 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * A handle for calling one group. {@link HostClient} describes threads and failures. Concurrent commands may be
-     * executed in any order, except by an {@link dev.multipaxos.OrderedStateMachine}.
+     * executed in any order, unless the state machine implements {@link dev.multipaxos.OrderedStateMachine}.
      *
      * @param <C> the type of commands and queries
      * @param <R> the result type
@@ -299,7 +299,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Starts the client. It connects in the background, and calls wait for the connection.
+         * Starts the client. It connects in the background. A call that is made in the meantime waits for the
+         * connection.
          *
          * @return the running client
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems

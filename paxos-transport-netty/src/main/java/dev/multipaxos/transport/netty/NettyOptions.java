@@ -29,12 +29,12 @@ import java.util.List;
  *     is chosen at random between half and all of the current backoff. With a higher maximum, it takes longer to
  *     reconnect to a node that has come back
  * @param bulkIdle how long an additional connection to a node may be idle before it is closed; 10 s by default. Such
- *     connections carry bulk data, such as snapshots, or frames over 16 KiB. A shorter time causes more reconnects. A
- *     longer time keeps an extra socket open for each node
+ *     connections carry either frames over 16 KiB or bulk data, such as snapshots. A shorter time causes more
+ *     reconnects. A longer time keeps an extra socket open for each node
  * @param eventLoopThreads the number of threads that serve the connections; 1 by default. With more threads, the
  *     connections of many clients can be served on more processors, but more messages are passed between threads
  * @param sharesThread whether the node's event loop runs on the first of the threads that serve the connections; true
- *     by default. Sharing the thread saves two thread hand-offs for each message and each response. If false, the loop
+ *     by default. Sharing the thread avoids two thread hand-offs for each message and each response. If false, the loop
  *     has its own thread, so an application callback that blocks the loop does not block the connections
  * @param nativeEpoll whether to use Linux's native epoll where it is available, instead of Java NIO; true by default
  */

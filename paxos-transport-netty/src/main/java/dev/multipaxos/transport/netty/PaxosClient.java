@@ -327,7 +327,8 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         }
 
         /**
-         * Starts the client. It connects in the background, and calls wait for the connection.
+         * Starts the client. It connects in the background. A call that is made in the meantime waits for the
+         * connection.
          *
          * @return the running client
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems

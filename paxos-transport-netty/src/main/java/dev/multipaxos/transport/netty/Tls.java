@@ -95,15 +95,16 @@ public final class Tls {
      * default, no machine certificate is accepted.
      *
      * <p>A certificate with a matching name can act as <em>any</em> member, at any address, even if it also matches a
-     * client pattern. When it connects as a client, its name is {@code node/} followed by the matching name.
+     * client pattern. When the certificate is used to connect as a client, the client's name is {@code node/} followed
+     * by the matching name.
      *
      * @param namePatterns patterns such as {@code meta-*.meta.prod.svc} or {@code spiffe://example.org/sa/meta}, which
      *     replace any earlier ones. A {@code *} matches one or more characters within one label or path segment. One
      *     entry may be {@code multipaxos://CLUSTER}. A process with a machine certificate then also accepts the
      *     {@code multipaxos://} certificates of that cluster's nodes and clients
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or matches every name that one of the client patterns
-     *     matches
+     * @throws IllegalArgumentException if a pattern is malformed, or if it covers a whole client pattern, so that those
+     *     clients could act as members
      */
     public Tls withMembers(String... namePatterns) {
         Tls changed = copied();
@@ -119,8 +120,8 @@ public final class Tls {
      * @param namePatterns patterns for DNS names or SPIFFE ids, as in {@link #withMembers}, which replace any earlier
      *     ones
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or one of the member patterns matches every name that
-     *     it matches
+     * @throws IllegalArgumentException if a pattern is malformed, or if all names that it matches are also matched by a
+     *     single member pattern
      */
     public Tls withClients(String... namePatterns) {
         Tls changed = copied();

@@ -65,8 +65,8 @@ public final class ModelCluster {
     public final Set<Integer> hung = new HashSet<>();
 
     /**
-     * These members respond to {@code Locate} requests, but refuse each query after five seconds because no majority
-     * confirms it.
+     * These members respond to {@code Locate} requests, but refuse each query after five seconds because they cannot
+     * reach a majority.
      */
     final Set<Integer> isolated = new HashSet<>();
 

@@ -93,7 +93,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void commands_return_results_and_close_ends_the_session() throws Exception {
+    void commands_return_results_and_closing_the_client_ends_the_session() throws Exception {
         try (PaxosClient<String, String> client = patient(1).start()) {
             assertThat(cluster.opened).isZero();
             assertThat(client.propose("a").get()).isEqualTo("a#1");

@@ -8,7 +8,7 @@ import java.net.ServerSocket;
 /**
  * Provides ports for servers that a test stops and restarts. The ports are below the ephemeral range, so the operating
  * system does not assign them to another socket while the server is down. The test-fixtures module has a similar class
- * for higher ports, but that module depends on this one.
+ * for higher ports, but that class cannot be used here, because its module depends on this one.
  */
 final class StablePorts {
 

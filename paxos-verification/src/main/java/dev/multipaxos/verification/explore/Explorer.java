@@ -25,9 +25,9 @@ final class Explorer {
     private static final int NUMBERS_MAX = 1 << 14;
     private static final long PROGRESS_NANOS = 5_000_000_000L;
 
-    /** Receives each successor state in {@link #next}. */
+    /** Is called for each successor state, which is stored in {@link #next}. */
     private interface Visitor {
-        /** Returns true to stop the expansion. */
+        /** Returns true to skip the remaining successors. */
         boolean visit(int length);
     }
 

@@ -167,7 +167,8 @@ final class MessageTable {
 
     /**
      * Returns the part of a message that still matters. Once the receiver has voted for an {@code Accept}, only the
-     * commit index in that message matters. The result is then the heartbeat that reports the same commit index.
+     * commit index in that message matters. This method then returns the id of the heartbeat that reports the same
+     * commit index.
      */
     int rest(NumberedMessage numberedMessage, Local receiver, boolean fragile) {
         return numberedMessage.slot > 0
@@ -181,8 +182,8 @@ final class MessageTable {
      * Returns whether the receiver has already voted for an {@code Accept}, so that a duplicate would only make it
      * repeat its response. If the receiver may still crash ({@code fragile}), a duplicate can have two further effects.
      * First, the receiver may write its commit index to disk, because the commit index is written along with votes.
-     * Second, the receiver may send a vote that reached its disk but was not sent before a crash. In that case the
-     * result is true only once the receiver's disk records all explored slots as chosen.
+     * Second, the receiver may send a vote that reached its disk but was not sent before a crash. For such a receiver,
+     * this method therefore also requires that all explored slots are recorded as chosen on the receiver's disk.
      */
     private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

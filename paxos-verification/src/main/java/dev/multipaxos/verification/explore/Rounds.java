@@ -4,12 +4,12 @@ package dev.multipaxos.verification.explore;
  * Tracks which nodes have campaigned (started an election) in which round. A ballot consists of a round and a node id.
  * The state vector, which encodes the cluster's state as numbers, holds one bit mask of nodes per round.
  *
- * <p>A node may campaign in any round above the highest round that it knows, because a message could have informed it
- * of the rounds in between. If the explorer skips equivalent states (an option called reduction), three more rules
- * apply. First, each round is used only once. Second, a round may be skipped only if a node can still use it later.
- * Third, nodes begin to campaign in id order: node 2 only after node 1, and so on. The runs that these rules exclude
- * differ only in ballot numbers and proposer ids. The third rule does not apply if the membership can change, because
- * nodes are then not interchangeable.
+ * <p>A node may campaign in any round above the highest round that it knows, because a message could have told the node
+ * about the intermediate rounds. If the explorer merges equivalent states (an option called reduction), three more
+ * rules apply. First, each round is used only once. Second, a round may be skipped only if a node can still use it
+ * later. Third, nodes begin to campaign in id order: node 2 only after node 1, and so on. The runs that these rules
+ * exclude differ only in ballot numbers and proposer ids. The third rule does not apply if the membership can change,
+ * because nodes are then not interchangeable.
  */
 final class Rounds {
 

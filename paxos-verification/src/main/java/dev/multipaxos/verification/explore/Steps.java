@@ -338,8 +338,8 @@ final class Steps {
     }
 
     /**
-     * Sends the prepares that a leader would send with its next heartbeat. The tick that produces them runs on a copy
-     * of the node, so no time passes in the node's own state.
+     * Sends the prepares that a leader would send with its next heartbeat. The clock tick that produces them runs on a
+     * copy of the node, so no time passes in the node's own state.
      */
     private Turn ask(NodeState state) {
         Turn later = turn(state);
@@ -423,8 +423,9 @@ final class Steps {
     }
 
     /**
-     * Checks three assumptions. The same state and input give the same outcome. A duplicate message leaves the state
-     * unchanged. If the reduction treats two states as equal, they behave in the same way.
+     * Checks three assumptions. First, the same state and input give the same outcome. Second, a duplicate message
+     * leaves the state unchanged. Third, two states behave in the same way if the explorer merges them because they
+     * have the same {@link CanonicalState} (this merging is called reduction).
      */
     private void checkFunction(Local local, int input, Turn turn, Outcome outcome) {
         NodeState after = turn.after();

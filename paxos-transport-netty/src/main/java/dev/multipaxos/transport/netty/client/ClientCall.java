@@ -36,8 +36,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         }
 
         /**
-         * Creates a query. A read that needs no leader goes to the nearest replica. The exception is a local read
-         * without a freshness requirement, which goes there only if {@code nearest} is true.
+         * Creates a query. A read that needs no leader goes to the nearest replica. However, a local read with neither
+         * a bookmark nor a staleness bound goes there only if {@code nearest} is true.
          */
         public static Request read(Freshness freshness, boolean nearest, long known) {
             ReadTerms terms = termsOf(freshness);
@@ -55,7 +55,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     private final Request request;
 
-    /** The digest that is sent with a watch's query; 0 for other calls. */
+    /** The hash of a watch's last result, which is sent with the watch's query; 0 for other calls. */
     long known;
 
     /** The call's position among the calls that were queued for its group's leader. */
@@ -193,7 +193,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     /**
      * {@return how long it has been since a member confirmed that this watch's result is current} The time counts from
-     * the first call of this method.
+     * the first call of this method after that confirmation.
      */
     long unconfirmedNanos(long nowNanos) {
         if (!isUnconfirmed) {

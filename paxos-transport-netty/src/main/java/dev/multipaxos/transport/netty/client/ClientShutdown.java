@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Waits for the threads of a closed client. The wait is bounded while a thread runs application code. This class does
- * not wait at all for a thread that has called {@link System#exit}. That would be a deadlock if a shutdown hook closes
- * the client, because {@code exit} waits for the hook.
+ * not wait at all for a thread that has called {@link System#exit}. Such a wait would deadlock if a shutdown hook
+ * closes the client, because {@code exit} waits for the hook.
  */
 final class ClientShutdown {
     private static final Logger LOG = LoggerFactory.getLogger(ClientShutdown.class);

@@ -190,7 +190,7 @@ public final class GroupClient {
         waitStartNanos = connector.nanoTime();
     }
 
-    /** {@return the time since the last call to the leader began or got a response} */
+    /** {@return the time since the client last began to wait for the leader, or last got a response from it} */
     public long silentNanos(long now) {
         return now - waitStartNanos;
     }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's call of any kind. The same object serves as the call's future. A call ends exactly once, and later
- * responses are ignored. All state except the future is guarded by the lock on the client's calls. The event loop
- * nearly always holds that lock.
+ * responses are ignored. All state except the future is guarded by a lock in {@link Callbacks}. The client's event loop
+ * holds that lock except while it runs the application's callbacks.
  *
  * @param <T> the result type
  */

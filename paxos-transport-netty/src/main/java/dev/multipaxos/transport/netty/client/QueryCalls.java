@@ -65,7 +65,7 @@ public final class QueryCalls {
         return waiting.isEmpty() && !hasPlainReads();
     }
 
-    /** {@return whether the client's flow control holds back the queries, and none is waiting for a member} */
+    /** {@return whether the client's flow control holds back the queries, and no query is waiting for a response} */
     public boolean isHeldBack() {
         return window.isHeldBack();
     }
@@ -109,8 +109,9 @@ public final class QueryCalls {
     }
 
     /**
-     * {@return whether any query has timed out} A query's timeout doubles with each attempt. If no member can serve a
-     * query, its timeouts thus disrupt the other queries less and less often.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt. A timeout makes the client
+     * switch to another member, which disrupts the other queries. Because of the doubling, a query that no member can
+     * serve causes such switches less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<?> query : inFlight.values()) {

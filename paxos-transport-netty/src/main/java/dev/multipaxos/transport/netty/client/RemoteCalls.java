@@ -24,7 +24,10 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
         return call(ClientCall.Request.command(seen), command, deadline);
     }
 
-    /** Runs a query. If {@code nearest} is true, even a plain local read goes to the nearest replica. */
+    /**
+     * Runs a query. If {@code nearest} is true, even a local read with neither a bookmark nor a staleness bound goes to
+     * the nearest replica.
+     */
     public CompletableFuture<R> read(Freshness freshness, boolean nearest, C query, Duration deadline) {
         return call(ClientCall.Request.read(freshness, nearest, 0), query, deadline);
     }

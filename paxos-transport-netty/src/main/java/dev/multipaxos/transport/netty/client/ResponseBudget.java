@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the bytes of the large responses that a client expects from all its groups together. A server disconnects a
  * client whose responses overflow its queues. A {@link ResponseWindow} limits the commands or the queries of one group,
- * and reserves bytes here for their responses. If the budget is used up, the windows wait and take turns. Guarded by
- * the lock on the client's calls.
+ * and reserves bytes here for their responses. If the budget is used up, the windows wait, and later resume sending in
+ * turn. Guarded by the lock on the client's calls.
  */
 final class ResponseBudget {
     /** The initial limit, which fits into the queues of a server with default settings. */
@@ -17,8 +17,8 @@ final class ResponseBudget {
     private static final long LIMIT_MIN = 256 << 10;
 
     /**
-     * After a lost connection has lowered the limit, the limit grows by one byte for every n bytes received, where n is
-     * this constant.
+     * After a lost connection has lowered the limit, the limit grows by one byte for every n bytes of large responses
+     * received, where n is this constant.
      */
     private static final int RECOVERY_DIVISOR = 64;
 

@@ -5,20 +5,21 @@ import java.util.function.LongConsumer;
 /**
  * Limits how many commands or queries of one group are in flight, so that their responses fit into the
  * {@link ResponseBudget}, the byte limit that all of a client's groups share. The size of a response is predicted from
- * the previous responses. Like TCP's congestion window, the limit shrinks by halves, and grows by one call per
- * response. Guarded by the lock on the client's calls.
+ * the previous responses. Like TCP's congestion window, the limit on calls adapts with each response. The limit falls
+ * if the responses would not fit into the budget, and otherwise may grow by one call. Guarded by the lock on the
+ * client's calls.
  */
 final class ResponseWindow {
     /**
-     * The size from which a response counts as large. Calls with smaller responses do not use the shared budget, so
+     * A response of at least this size counts as large. Calls with smaller responses do not use the shared budget, so
      * they never wait for the calls of other windows.
      */
     private static final int LARGE_BYTES = 1_024;
 
     /**
-     * The initial limit for commands. It protects against results that are far larger than predicted: if a session's
-     * unacknowledged results are too large, the cluster evicts the session and the results are lost. Queries need no
-     * initial limit, because they can simply be repeated.
+     * The initial limit on the number of commands in flight. It protects against results that are far larger than
+     * predicted: if a session's unacknowledged results are too large, the cluster evicts the session and the results
+     * are lost. Queries need no initial limit, because they can simply be repeated.
      */
     private static final int INITIAL_COMMANDS = 100;
 

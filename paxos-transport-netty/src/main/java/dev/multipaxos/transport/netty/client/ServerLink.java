@@ -96,8 +96,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         this.runtime = runtime;
         this.loop = connector.loop();
         this.servers = new Servers(settings.servers(), connector::nanoTime);
-        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
-        // sent.
+        // The write queue has room for two copies of every pending call, because a retry may queue a second copy before
+        // the first is sent.
         this.writeQueue = new WriteQueue(2 * settings.bytesMax() + settings.frameBytesMax());
         this.user = user;
         this.choice = choice;

@@ -253,7 +253,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
     /**
      * {@return the refusal reason without the local port} The peer includes this port in the reason, and the port
-     * differs on each attempt.
+     * differs on each attempt. Without the port, a repeated refusal can be recognized and is logged only once.
      */
     public static String withoutLocalPort(@Nullable Channel outbound, String reason) {
         return outbound != null && outbound.localAddress() instanceof InetSocketAddress own

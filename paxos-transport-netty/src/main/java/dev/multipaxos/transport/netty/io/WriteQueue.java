@@ -116,8 +116,8 @@ public final class WriteQueue {
     }
 
     /**
-     * Writes a buffer. During a long turn, each full buffer is sent without waiting for the flush, which shows the peer
-     * that this node is alive.
+     * Writes a buffer. During a long turn, each full buffer is sent without waiting for the flush. The arriving data
+     * shows the peer that this node is alive.
      */
     private void handOver(Channel to, ByteBuf full) {
         int bytes = full.readableBytes(); // Get the size first, because the event loop owns the buffer after the write.

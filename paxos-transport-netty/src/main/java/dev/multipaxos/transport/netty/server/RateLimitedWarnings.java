@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 /**
  * Rate-limits warnings about remote connections, so that a remote party with access to the port cannot fill the disk.
  * Each kind of warning is logged at most once per minute. At the end of the minute, the number of suppressed warnings
- * is logged. Suppressed warnings are logged at DEBUG. Thread-safe.
+ * is logged. The suppressed warnings themselves appear only at DEBUG level. Thread-safe.
  */
 public final class RateLimitedWarnings {
 

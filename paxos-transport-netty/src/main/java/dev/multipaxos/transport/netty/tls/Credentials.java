@@ -52,7 +52,7 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
             X509Certificate last = next.get();
             chain.add(last);
             // Once the chain has reached a trusted CA, further certificates help only peers that trust a different CA.
-            // They are then added only if they are currently valid.
+            // Such certificates are added only if they are currently valid.
             boolean isOptional =
                     chain.stream().anyMatch(link -> authority(link, authorities).isPresent());
             next = bundle.stream()

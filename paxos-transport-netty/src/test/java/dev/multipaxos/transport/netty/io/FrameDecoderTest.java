@@ -39,7 +39,7 @@ class FrameDecoderTest {
     }
 
     @Test
-    void a_frame_one_byte_over_the_limit_is_refused_and_the_error_states_the_frame_size_and_the_limit() {
+    void a_frame_one_byte_over_the_limit_is_refused_with_an_error_that_gives_both_sizes() {
         assertThatThrownBy(() -> channel.writeInbound(frame(BODY_BYTES_MAX + 1)))
                 .hasStackTraceContaining("announced a frame of " + (BODY_BYTES_MAX + 1) + " bytes, but the limit is "
                         + BODY_BYTES_MAX + ":");

@@ -101,7 +101,10 @@ class PeerReconnectTest implements Transport.Receiver {
         runUntilAttempts(1, ofMillis(21));
     }
 
-    /** A growing delay would soon exceed the election timeout, and the followers would depose a healthy leader. */
+    /**
+     * A growing reconnect delay would soon exceed the election timeout, and the followers would depose a healthy
+     * leader.
+     */
     @Test
     void repeated_resets_of_working_connections_do_not_increase_the_delay() {
         listen(PeerReconnectTest::admit);

@@ -28,8 +28,8 @@ final class CatalogLocator implements Locator, Route {
     private static final long PAUSE_NANOS_MAX = 320_000_000;
 
     /**
-     * Every n-th locate request goes to a random host, where n is this constant. The group's last known hosts may be
-     * cut off by a partition, and their information may be out of date.
+     * Every n-th locate request goes to a random host, where n is this constant. Asking only the group's last known
+     * hosts is not enough: a partition may have cut them off, leaving their information out of date.
      */
     private static final int ANY_HOST_EVERY = 5;
 
@@ -121,8 +121,9 @@ final class CatalogLocator implements Locator, Route {
 
     /**
      * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
-     * of other calls arrive before the locate response. If the locate response then makes those calls fail, for example
-     * because the group was removed, the client can report that they were not executed.
+     * of the other calls in flight arrive before the locate response. That response may make those calls fail, for
+     * example because the group was removed. Having seen the refusals, the client can then report that the calls were
+     * not executed.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {

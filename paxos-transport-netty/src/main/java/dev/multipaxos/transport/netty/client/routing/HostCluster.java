@@ -73,7 +73,10 @@ public final class HostCluster implements ClientRuntime.Cluster {
         byName.values().removeIf(group -> group.endIfIdle(now));
     }
 
-    /** Changes the id of the group whose responses are passed to a locator. The id 0 stands for no group. */
+    /**
+     * Passes the responses of group {@code to} to the locator from now on, instead of those of group {@code from}. The
+     * id 0 stands for no group.
+     */
     void changeId(CatalogLocator group, int from, int to) {
         byId.remove(from);
         if (to != 0) {
@@ -213,7 +216,8 @@ public final class HostCluster implements ClientRuntime.Cluster {
         }
 
         /**
-         * Ignores the messages that affect no call, such as a notice that the hosts' metadata group has a new leader.
+         * Dispatches a message from the host. Ignores the messages that affect no call, such as a notice that the
+         * hosts' metadata group has a new leader.
          */
         @Override
         public void onMessage(ClientMessage message) {

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the members of a standalone cluster through its member list. One connection follows the leader. A second
- * connection goes to the nearest member, and is opened for the first read that needs it. Owned by one event loop.
+ * Finds the members of a standalone cluster by using the member list that the servers report. One connection follows
+ * the leader. A second connection goes to the nearest member, and is opened for the first read that needs it. Owned by
+ * one event loop.
  */
 public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLocator.class);
@@ -236,8 +237,8 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         }
 
         /**
-         * Leaves a member whose view may be outdated, and connects to the leader or else to another server. If the
-         * member knows no leader, the client stays and waits for an election.
+         * Disconnects from a member whose member list may be outdated, and connects to the leader or else to another
+         * server. If the member knows no leader, the client stays and waits for an election.
          */
         private void leaveStale(ClientMessage.Description stale, @Nullable HostPort hint) {
             if (stale.leader() == leader.node()

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The route to the nearest host of one group. That host is selected by a race: the client sends a
- * locate request to all hosts in parallel, and the winner is the first host to report that it runs the group. If no
- * host wins, the reads take the same route as the group's other calls. Only reads start a race, so an idle client sends
- * no requests. Owned by one event loop.
+ * The route to the nearest host of one group. That host is selected by a race: the client sends a locate request (which
+ * asks where the group runs) to all hosts in parallel, and the winner is the first host to report that it runs the
+ * group. If no host wins, the reads take the same route as the group's other calls. Only reads start a race, so an idle
+ * client sends no requests. Owned by one event loop.
  */
 final class NearestHostRoute implements Route {
 
@@ -221,8 +221,8 @@ final class NearestHostRoute implements Route {
         if ((awaitsResponse && now - awaitsSinceNanos > connector.retryNanos())
                 || reads().hasTimedOut(now, (reads().hasPlainReads() ? 2 : 1) * connector.retryNanos())) {
             leave("it does not respond");
-            // If a read has used half of its time, race again. A host that is merely distant wins again and keeps
-            // serving the read.
+            // If a read is halfway to its deadline, race again. If the current host is slow only because it is far
+            // away, it wins again and keeps serving the read.
         } else if (reads().isHalfOver(now)) {
             race(now);
         }
