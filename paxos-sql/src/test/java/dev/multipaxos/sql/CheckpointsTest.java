@@ -138,7 +138,7 @@ class CheckpointsTest {
     }
 
     @Test
-    void an_open_reader_delays_the_truncation_but_no_transaction(@TempDir Path directory) throws Exception {
+    void an_open_reader_delays_wal_truncation_but_not_transactions(@TempDir Path directory) throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
             member.update(INSERT_100_MIB);

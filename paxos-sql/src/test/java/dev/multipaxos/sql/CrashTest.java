@@ -201,7 +201,9 @@ class CrashTest {
             byte[] before = copy.forced().getOrDefault(String.valueOf(wal.getFileName()), new byte[0]);
             boolean appendedOnly =
                     before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
-            int kept = appendedOnly ? before.length : 0; // Before a reset, SQLite copied the WAL into the database.
+            // If SQLite has reset the WAL since the fsync, all of the WAL may be lost. SQLite copied the earlier
+            // content into the database before the reset.
+            int kept = appendedOnly ? before.length : 0;
             Files.write(wal, Arrays.copyOf(now, kept + random.nextInt(now.length - kept + 1)));
         }
     }

@@ -102,7 +102,7 @@ class DeferredSlotsTest {
     }
 
     @Test
-    void a_member_that_closes_with_a_deferred_slot_reopens_before_that_slot() throws IOException {
+    void a_member_that_closes_with_a_deferred_slot_reopens_without_that_slot() throws IOException {
         restartDuringTransaction(this::applyEmptySlot);
         assertThat(member.slot()).isEqualTo(STORED);
         assertThat(member.entries()).extracting(Entry::value).containsExactly(Bytes.utf8("slot " + STORED));
@@ -129,7 +129,7 @@ class DeferredSlotsTest {
                 .start();
     }
 
-    /** The journal is trimmed by a rotation of the encryption key. */
+    /** The test rotates the encryption key in order to make the node trim its journal. */
     @Test
     void a_member_restarts_after_the_journal_was_trimmed_past_a_deferred_slot() throws Exception {
         AtomicReference<String> key = new AtomicReference<>("a");

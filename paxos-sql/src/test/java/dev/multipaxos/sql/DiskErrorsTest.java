@@ -99,7 +99,7 @@ class DiskErrorsTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void a_failed_fsync_stops_an_idle_member_and_the_others_continue() throws Exception {
+    void a_failed_fsync_stops_an_idle_member_while_the_others_continue() throws Exception {
         try (Trio trio = new Trio(directory)) {
             trio.member(1).migrate("1", TABLE);
             trio.awaitBootstrap();

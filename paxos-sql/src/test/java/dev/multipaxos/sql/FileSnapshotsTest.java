@@ -84,7 +84,10 @@ class FileSnapshotsTest {
         assertThat(Contents.of(other)).isEqualTo(expected);
     }
 
-    /** Entries are the key-value state that the node keeps for itself in the database, and the copied file has some. */
+    /**
+     * Entries are the key-value state that the node keeps for itself in the database. The snapshot is a copy of the
+     * sender's file, so it contains the sender's entries.
+     */
     @Test
     void a_member_keeps_none_of_the_entries_of_the_sender() throws IOException {
         Entry own = new Entry(Bytes.utf8("own"), Bytes.utf8("value"));

@@ -296,7 +296,8 @@ class JdbcCompatibilityTest {
             };
             Object actual = select(ours, "?", s -> s.setDouble(1, value), row -> row.getString(1));
             Object expected = select(plain, "?", s -> s.setDouble(1, value), row -> row.getString(1));
-            // In SQLite, the 17th digit of an arbitrary number is not always the nearest, but denotes the same value.
+            // SQLite does not always round the 17th digit correctly. For an arbitrary number, the text therefore only
+            // has to parse to the same value.
             boolean isAmount = i % 2 == 0;
             if (isAmount ? !actual.equals(expected) : actual != null && Double.parseDouble((String) actual) != value) {
                 differences.add(actual + " instead of " + expected);

@@ -223,14 +223,14 @@ class JdbcStatementsTest {
             54000 | 18 | [SQLITE_TOOBIG]                | SELECT zeroblob(2000000000)
             0AS01 | 0  | VACUUM                         | VACUUM
             """)
-    void a_failure_has_a_standard_state_and_the_code_of_sqlite(String state, int code, String start, String sql) {
+    void a_failure_has_a_standard_sqlstate_and_the_sqlite_code(String state, int code, String start, String sql) {
         SQLException failure = assertState(state, () -> update(connection, sql));
         assertThat(failure.getErrorCode()).isEqualTo(code);
         assertThat(failure.getMessage()).startsWith(start);
     }
 
     @Test
-    void a_new_query_closes_the_previous_result_and_close_on_completion_closes_the_statement() throws SQLException {
+    void close_on_completion_ignores_a_result_that_the_next_query_closes() throws SQLException {
         try (Statement statement = connection.createStatement()) {
             ResultSet first = statement.executeQuery("SELECT 1");
             assertState("24000", () -> first.getInt(1));

@@ -167,7 +167,7 @@ public final class LocalMember implements AutoCloseable {
         return executeUpTo(last).get(0);
     }
 
-    /** Applies the whole log, and then switches to format 2 unless the log has done so. */
+    /** Applies the whole log, and then switches to format 2 unless the log already had the upgrade. */
     public void upgrade() {
         catchUp();
         if (!machine.isUpgraded()) {
@@ -208,7 +208,7 @@ public final class LocalMember implements AutoCloseable {
         commandBytesMax = bytes;
     }
 
-    /** Hands this member's proposals to a function that must not block, instead of {@link #propose}. */
+    /** Sends this member's proposals to a function instead of to {@link #propose}. The function must not block. */
     public void setProposer(Function<Request, CompletableFuture<Answer>> proposer) {
         this.proposer = proposer;
     }

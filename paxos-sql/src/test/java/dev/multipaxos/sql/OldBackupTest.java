@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Restores a backup that commit e922fe5f wrote. The virtual column {@code book.year} cannot be computed for book 2, and
- * book 9 was deleted.
+ * Restores a backup that was written by the library at Git commit e922fe5f. In the backup, the virtual column {@code
+ * book.year} cannot be computed for book 2, and book 9 was deleted.
  */
 class OldBackupTest {
     private static final Path BACKUP = Path.of("src/test/resources/golden/format-1/backup.paxos");

@@ -118,7 +118,7 @@ final class RandomSql {
                 + several(2, "; ", () -> triggerStep(table, after, row)) + "; END";
     }
 
-    /** SQLite leaves the result undefined if a BEFORE trigger changes its own table. */
+    /** A BEFORE trigger never changes its own table here, because SQLite leaves the result of that undefined. */
     private String triggerStep(int table, boolean after, String row) {
         int first = after ? table : table + 1;
         String target = "t" + (first + random.nextInt(Math.max(1, TABLES - first)));

@@ -116,7 +116,7 @@ class SqlClientTest {
     }
 
     @Test
-    void a_query_may_return_more_rows_than_a_batch() {
+    void a_query_may_return_more_rows_than_a_batch_may_return() {
         assertThat(client.query(Consistency.LOCAL, MANY_ROWS)).hasSize(50_000);
     }
 

@@ -42,7 +42,7 @@ class SqlDriverTest {
     Path directory;
 
     @Test
-    void the_driver_is_a_service_and_leaves_other_urls_alone() throws SQLException {
+    void the_driver_is_found_by_the_service_loader_and_ignores_other_urls() throws SQLException {
         assertThat(ServiceLoader.load(Driver.class)).hasAtLeastOneElementOfType(SqlDriver.class);
         assertThat(new SqlDriver().connect("jdbc:sqlite::memory:", new Properties()))
                 .isNull();
@@ -218,7 +218,7 @@ class SqlDriverTest {
     }
 
     @Test
-    void the_url_names_the_machine_certificates_of_the_members() throws Exception {
+    void the_url_can_list_the_names_in_the_certificates_of_the_members() throws Exception {
         createCertificates();
         openssl("req -x509 -CA ca.pem -CAkey ca.key -key node-1.key -subj /CN=db -out db.pem"
                 + " -addext basicConstraints=CA:FALSE -addext subjectAltName=URI:spiffe://example.org/db");

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests errors that depend on an outdated state of the database. Like any other result, such an error must not reach a
- * caller, and a transaction that has seen one must not commit.
+ * Tests errors that depend on an outdated state of the database. Such an error is treated like any other outdated
+ * result: a deposed leader must not report it, and a transaction that has seen it must not commit.
  */
 class StaleStateTest {
     private final List<List<Request>> log = new ArrayList<>();

@@ -80,7 +80,8 @@ final class UpgradeWorkload extends CertifiedWorkload {
 
     private void addBatch(SplittableRandom random) {
         long id = ++lastId;
-        // Clients have many commands in flight, so other batches may be applied before this one arrives.
+        // Clients have many commands in flight, so other batches may be applied before this one arrives. Guess which
+        // batch will be the last applied one by then, and use it as the base.
         long base = (long) appliedByBase.size() + random.nextInt(1 + random.nextInt(8));
         ByteString effects = effects(base, id, random);
         int chunks = random.nextBoolean() ? 0 : 1 + random.nextInt(2);

@@ -207,7 +207,7 @@ class WriteLockTest {
     }
 
     @Test
-    void an_endless_statement_times_out_and_ends_its_transaction_only_if_it_writes() {
+    void a_statement_timeout_ends_the_transaction_only_if_the_statement_writes() {
         try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofMillis(50)));
                 Session session = transaction(database)) {
             run(session, "INSERT INTO t VALUES(1)");

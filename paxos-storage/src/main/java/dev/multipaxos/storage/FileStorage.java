@@ -351,7 +351,7 @@ public final class FileStorage implements DurableStorage {
             trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing());
-            // Marks the replayed records durable, so that later corruption is not mistaken for a torn write.
+            // Mark the replayed records as durable, so that later corruption is not mistaken for a torn write.
             recovered.begin();
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));

@@ -32,8 +32,8 @@ record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean has
 
     /**
      * {@return the generated keys of all statements} If the caller has not asked for keys, the result has the last
-     * rowid of each INSERT, because applications written for sqlite-jdbc rely on that. Reading a rowid requires the
-     * session's lock.
+     * rowid of each INSERT, because applications written for sqlite-jdbc rely on that. The caller must hold the
+     * session's lock, because this method reads rowids.
      */
     static Result generatedKeys(List<Outcome> outcomes) {
         Result.Builder keys = Result.newBuilder().addColumns(ROWID_LABEL);

@@ -49,7 +49,8 @@ public final class SqlErrors {
     private static String state(Failure failure, SQLiteErrorCode code) {
         return switch (failure.getKind()) {
             case CONSTRAINT -> constraintState(code);
-            // Avoid the standard 0A000: HikariCP would close the connection, which hides the message.
+            // Avoid the standard state 0A000 (feature not supported). The HikariCP pool would close the connection,
+            // which hides the message.
             case REFUSED -> "0AS01";
             case CONFLICT, LOCK_TIMEOUT -> "40001";
             case IDLE -> "40000";
@@ -122,7 +123,10 @@ public final class SqlErrors {
         return new SQLTransientConnectionException(message, "08006", failure);
     }
 
-    /** A read that the authorizer has denied has no exception class of its own, so only the message identifies it. */
+    /**
+     * {@return whether the member's authorizer (its access control) has denied the request} A denied read has no
+     * exception class of its own, so only the message identifies it.
+     */
     private static boolean isDenied(Exception cause) {
         return cause instanceof SqlFailure failure
                 ? failure.kind() == Failure.Kind.DENIED
@@ -166,8 +170,9 @@ public final class SqlErrors {
     }
 
     /**
-     * {@return the exception for an optional feature of JDBC} Frameworks test for such features and then keep using the
-     * connection. The SQLSTATE is therefore not the standard 0A000, which would make HikariCP close the connection.
+     * {@return the exception for an optional JDBC feature that the driver lacks} Frameworks test for such features and
+     * then keep using the connection. The SQLSTATE is therefore not the standard 0A000, which would make HikariCP close
+     * the connection.
      */
     public static SQLFeatureNotSupportedException unsupported(String feature) {
         return new SQLFeatureNotSupportedException("the driver does not support " + feature, "0AS02");

@@ -22,7 +22,7 @@ final class TimedCalls {
     private TimedCalls() {}
 
     /**
-     * Runs a call. An interrupt does not end the wait, and remains set.
+     * Runs a call. An interrupt does not end the wait. The thread's interrupt flag is preserved.
      *
      * @param timeoutMillis the longest wait; 0 runs the call on the caller's thread, without a limit
      * @throws TimeoutException if the call has not returned in time. It continues in the background

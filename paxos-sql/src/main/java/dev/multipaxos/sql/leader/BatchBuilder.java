@@ -126,9 +126,9 @@ final class BatchBuilder {
     /**
      * Does one unit of work: grants the lock, runs the holder's next step, evicts an idle holder, or closes the batch.
      *
-     * @param own null if the sequencer's own thread calls this method; that thread runs any step. Otherwise an
-     *     application thread is calling, and this is the step that it waits for. Such a thread runs another caller's
-     *     step only in a shared batch, where the step's running time is limited
+     * @param own the step that the calling application thread waits for; null on the sequencer's own thread. The
+     *     sequencer's thread runs any step. An application thread runs another caller's step only in a shared batch,
+     *     where the step's running time is limited
      * @return false if there is nothing to do now
      */
     boolean advance(Path file, @Nullable Step own) {
@@ -299,9 +299,9 @@ final class BatchBuilder {
     }
 
     /**
-     * Adds a step's statements and results to the history that the leader replays after a suspension. The caller does
-     * not learn of that replay. It may already have used any rowid that it received, so the history marks every rowid
-     * as seen. The replay must then produce the same rowids.
+     * Adds a step's statements and results to the history that the leader replays after a suspension. The replay must
+     * produce the same rowids, because the caller is not told about the replay and may already have used them. The
+     * history therefore marks every rowid as seen.
      */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
         int executed = 0;

@@ -146,8 +146,8 @@ final class BatchProposer {
     }
 
     /**
-     * Sends a batch with one transaction to the client instead of proposing it. This serves clients that use command
-     * format 1 (the older protocol), because such a client proposes the batch itself.
+     * Sends a batch to the client instead of proposing it. The batch holds only that client's transaction. This serves
+     * clients that use command format 1 (the older protocol), because such a client proposes the batch itself.
      *
      * @return whether the client has received a batch to propose
      */

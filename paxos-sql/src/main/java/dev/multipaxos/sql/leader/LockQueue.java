@@ -54,19 +54,20 @@ final class LockQueue {
         waiting.remove();
     }
 
-    /** Puts a transaction that had to give up the lock at the head of the queue, so that it is replayed next. */
+    /** Requeues a transaction that had to give up the lock. It goes first in the queue, so it is replayed next. */
     void suspend(Transaction transaction) {
         transaction.wasSuspended = true;
         waiting.addFirst(transaction);
     }
 
-    /** Forgets the holder of the lock, whose last step is part of the batch. */
+    /** Forgets the holder of the lock, once its last step has been added to the batch that will be replicated. */
     void finished(Transaction holder) {
         byCaller.remove(holder.caller());
     }
 
     /**
-     * Ends a transaction. If none of its steps is waiting for a response, a failure is kept for the caller's next step.
+     * Ends a transaction. The response goes to the step that is waiting for one. If no step is waiting and the response
+     * is a failure, the response is kept for the caller's next step.
      */
     void end(Transaction transaction, Response response) {
         byCaller.remove(transaction.caller());
@@ -102,7 +103,7 @@ final class LockQueue {
      * Ends the waits that are cancelled or have timed out.
      *
      * @param canUpgrade false if a member runs an earlier version, so that the cluster cannot switch to command format
-     *     2. Only that format has a write lock
+     *     2. Only that format has a write lock, so a transaction then fails after a limited wait
      */
     void expire(boolean canUpgrade) {
         long nowNanos = System.nanoTime();

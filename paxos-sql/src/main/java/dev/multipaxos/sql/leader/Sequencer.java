@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the cluster's transactions while this member leads, and proposes their changes in batches, one batch at a
- * time. Safety does not depend on leadership: a batch takes effect only if its base, the batch that it was executed on
- * top of, is still the last applied one.
+ * time. Safety does not depend on leadership: each batch is executed on top of an earlier batch, its base, and takes
+ * effect only if the base is still the last applied batch.
  *
- * <p>The work is done under one mutex, by the thread {@code paxos-sql-leader} or by a local caller that would otherwise
- * wait. SQLite has one writer, so the apply thread, which applies the replicated log, takes over the database for each
- * slot that writes. If the sequencer is still building a batch at that moment, another member's batch must have been
- * chosen (committed), and the unfinished batch is discarded.
+ * <p>Transactions are executed under one mutex, either by the thread {@code paxos-sql-leader} or by a local caller that
+ * would otherwise wait for that thread. SQLite has one writer, so the apply thread, which applies the replicated log,
+ * takes over the database for each slot that writes. If the sequencer is still building a batch at that moment, another
+ * member's batch must have been chosen (committed), and the unfinished batch is discarded.
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
@@ -84,9 +84,9 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * Queues a step for execution.
+     * Queues a step (one request of a transaction) for execution.
      *
-     * @param mayWork whether the calling thread may execute it, which saves two thread switches
+     * @param mayWork whether the calling thread may execute the step itself, which avoids two thread switches
      */
     public void submit(Step step, boolean mayWork) {
         inbox.add(step);

@@ -90,8 +90,8 @@ final class SlotStore implements AutoCloseable {
     }
 
     /**
-     * Makes the stored slots durable, and then lets the sequencer use the database. They must be durable because the
-     * node may now delete them from its journal.
+     * Makes the stored slots durable, and then lets the sequencer use the database. The slots must be durable because
+     * the node may delete them from its journal once the database is open.
      */
     void recover() throws IOException {
         checkpoints.checkpoint();
@@ -151,7 +151,7 @@ final class SlotStore implements AutoCloseable {
         return upgrading;
     }
 
-    /** Takes the database from the sequencer, and begins the slot's transaction unless it has begun. */
+    /** Takes the database from the sequencer, and begins the slot's transaction if it is not open yet. */
     void write() throws SQLException {
         if (!writing) {
             sequencer.beginApply();
@@ -211,7 +211,8 @@ final class SlotStore implements AutoCloseable {
     }
 
     /**
-     * Truncates SQLite's write-ahead log between two slots if it is long, unless a transaction holds the write lock.
+     * Truncates SQLite's write-ahead log if that log is long. Does nothing during a slot's transaction, or while
+     * another transaction holds the write lock.
      */
     void truncateLog() {
         if (checkpoints.isLogLong() && !writing && sequencer.tryBeginApply()) {
@@ -234,7 +235,7 @@ final class SlotStore implements AutoCloseable {
     }
 
     Snapshot snapshot() {
-        // Refuse a snapshot after a failed fsync, because the journal would be truncated up to it.
+        // Refuse a snapshot after a failed fsync, because the node would trim its journal up to the snapshot's slot.
         checkSynced();
         Readers.Reader reader = new Readers.Opening().by(readers);
         return new OpenSnapshot(reader);

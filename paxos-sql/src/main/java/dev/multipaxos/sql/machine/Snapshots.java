@@ -77,8 +77,8 @@ final class Snapshots {
         try (Connection connection = Connections.loader(file)) {
             Connections.run(connection, "BEGIN");
             if (isFile) {
-                // Delete the node's own key-value entries that came with the sender's file. The given entries replace
-                // them.
+                // The copied file still has the key-value entries that the sending node keeps for itself. Replace them
+                // with the given entries.
                 Connections.run(connection, "DELETE FROM paxos_entry");
             } else {
                 LibraryTables.create(connection);

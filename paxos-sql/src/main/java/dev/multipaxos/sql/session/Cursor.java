@@ -13,7 +13,7 @@ public final class Cursor implements AutoCloseable {
 
     /** Supplies the remaining pages of a result. */
     interface Pages {
-        /** {@return the page after the given number of rows} */
+        /** {@return the page that follows the first {@code position} rows} */
         Response fetch(long position, int fetchSize);
 
         void close();

@@ -116,8 +116,8 @@ final class LeaderTransaction {
             }
             if (response.getStatus() == Response.Status.OK) {
                 if (uncertain && response.getBatch() == 0) {
-                    // An earlier attempt may have committed, and only a receipt (the response stored for retries)
-                    // settles that. A response without a batch number has no receipt, so report an unknown outcome.
+                    // Only a receipt (the response stored for retries) shows whether an earlier attempt has committed.
+                    // This response has no batch number and thus no receipt, so the outcome is unknown.
                     throw unanswered(
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));

@@ -59,8 +59,8 @@ public final class RemoteChannel implements Endpoint.Channel {
     @Override
     public Response read(Read read) {
         // Only LOCAL queries, and requests for existing cursors or snapshots, may run on any member. All other queries
-        // go to the leader. A cursor or snapshot stays on the member that opened it, so one on a follower would become
-        // unreachable as soon as a write moves the shared connection to the leader.
+        // go to the leader. A cursor or snapshot stays on the member that opened it, and a write moves the shared
+        // connection to the leader. A cursor or snapshot on a follower would then become unreachable.
         boolean anyMember = !read.hasStatement() || read.getConsistency().equals(Consistency.LOCAL.name());
         return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString());
     }

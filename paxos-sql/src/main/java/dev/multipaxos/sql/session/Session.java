@@ -298,7 +298,8 @@ public final class Session implements AutoCloseable {
         if (parsed.kind() != Kind.QUERY && !parsed.kind().changesRows()) {
             return Result.getDefaultInstance();
         }
-        return transaction != null && transaction.onLeader != null // It may have changed the schema.
+        // If the transaction runs on the leader, ask the leader, because the transaction may have changed the schema.
+        return transaction != null && transaction.onLeader != null
                 ? onLeader(List.of(statement)).get(0).head()
                 : reads.query(read(statement, 0)).head();
     }
@@ -393,7 +394,10 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /** {@return the settings for a new transaction or query} A replay may have changed the last rowid. */
+    /**
+     * {@return the settings for a new transaction or query} They include the last inserted rowid, which is refreshed
+     * here because replaying a transaction may have changed it.
+     */
     private Settings settings() {
         if (settings.getLastRowid() != lastRowid.peek()) {
             settings = settings.toBuilder().setLastRowid(lastRowid.peek()).build();
@@ -510,8 +514,8 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                // Ignore an idle timeout. The leader lets a transaction idle that long only if it did not start on top
-                // of unreplicated changes, so its reads need no confirmation.
+                // Ignore an idle timeout. A transaction that started on top of unreplicated changes cannot stay idle
+                // that long. This one has therefore read only committed state, which needs no confirmation.
                 if (e.kind() != Failure.Kind.IDLE) {
                     throw e;
                 }

@@ -16,7 +16,8 @@ import org.sqlite.SQLiteException;
 public final class Connections {
     private static final int CACHE_KIB = 32 << 10;
     private static final int MESSAGE_CHARS = 2_000;
-    public static final int BUSY_MILLIS = 10_000; // allows another connection to recover the file after a crash
+    // How long to wait for a locked file. It gives another connection time to recover the file after a crash.
+    public static final int BUSY_MILLIS = 10_000;
 
     /** The messages of SQLITE_ERROR that depend on the member's build of SQLite. */
     private static final List<String> LOCAL_ERRORS =
@@ -76,8 +77,8 @@ public final class Connections {
 
     private static Connection open(Path file, SQLiteConfig config) throws SQLException {
         Connection connection = config.createConnection("jdbc:sqlite:" + file.toAbsolutePath());
-        // The library begins and ends transactions with SQL statements. In auto-commit mode, sqlite-jdbc would check
-        // for an open transaction after each statement.
+        // The library begins and ends transactions with SQL statements. Auto-commit is switched off because sqlite-jdbc
+        // would otherwise check for an open transaction after each statement.
         ((SQLiteConnection) connection).getConnectionConfig().setAutoCommit(false);
         return connection;
     }

@@ -39,7 +39,7 @@ public final class HeapBudget {
         ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, maxValueBytes);
     }
 
-    /** Restores the limit that is the same on every member. */
+    /** Undoes {@link #limitValues}: restores the value size limit that is the same on every member. */
     public static void unlimitValues(Connection connection) throws SQLException {
         ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SQLITE_VALUE_BYTES);
     }

@@ -33,7 +33,7 @@ public final class TemporaryFiles implements AutoCloseable {
         this.directory = directory.toAbsolutePath();
     }
 
-    /** Uses an existing directory until the result is closed. */
+    /** Makes SQLite use the directory, which must exist, until the returned object is closed. */
     public static synchronized TemporaryFiles in(Path directory) throws IOException {
         TemporaryFiles files = new TemporaryFiles(directory);
         OPEN.add(files);

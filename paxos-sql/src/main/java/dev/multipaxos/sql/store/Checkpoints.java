@@ -27,10 +27,9 @@ public final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
     private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
-    // The apply thread should have to copy fewer pages than this when it truncates the WAL.
+    // The apply thread postpones truncating the WAL if at least this many pages remain to be copied.
     private static final long PAGES_LEFT = 1 << 10;
-    // The apply thread may postpone a truncation so that the background thread can catch up, but at most this many
-    // times in a row.
+    // How many times in a row a truncation may be postponed so that the background thread can catch up.
     private static final int DEFERRALS_MAX = 3;
     // A truncation waits this long for open readers, most of which are short.
     private static final int READERS_MILLIS = 20;

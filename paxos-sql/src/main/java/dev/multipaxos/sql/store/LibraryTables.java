@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * The tables in which a database stores its last slot and the library's entries (the key-value state that the node
- * keeps for itself). Both command formats have them.
+ * keeps for itself). These tables exist in both versions of the SQL replication protocol, command formats 1 and 2.
  */
 public final class LibraryTables {
     private LibraryTables() {}

@@ -55,8 +55,8 @@ public final class Readers {
     }
 
     /**
-     * A request for a reader that begins on another thread. Closing the request closes the reader, even if the reader
-     * begins only after the caller has given up.
+     * A thread's request for a reader, which the apply thread then begins. Closing the request closes the reader, even
+     * if the reader begins only after the caller has given up.
      */
     public static final class Opening implements AutoCloseable {
         private @Nullable Reader reader;

@@ -95,7 +95,10 @@ public final class ReadingConnection extends JDBC4Connection {
         }
     }
 
-    /** Sets the caller's settings, and the condition that stops its statements, until the snapshot is released. */
+    /**
+     * Sets the caller's settings and the condition that interrupts its statements. Both apply until the snapshot is
+     * released.
+     */
     public void useFor(Settings caller, BooleanSupplier stops) {
         use();
         settings = caller;

@@ -163,8 +163,8 @@ public record SqlText(String text, List<Token> tokens) {
     public int end() {
         Scanner scanner = new Scanner(text);
         scanner.at = tokens.get(tokens.size() - 1).offset();
-        // The last token may lie beyond the end of the text. SQLite reads Unicode spaces as a name, so they form a
-        // token, but strip() has removed them from the text.
+        // The last token may lie beyond the end of the text. This happens if the statement ended in Unicode spaces:
+        // SQLite treats them as a name, so they form a token, but strip() has removed them from the text.
         if (scanner.at < text.length()) {
             scanner.next(scanner.at);
         }

@@ -102,7 +102,10 @@ final class DatabaseCopy {
         inserter.flush();
     }
 
-    /** {@return the rowid, if the table has one that can be named, and the columns that are not generated} */
+    /**
+     * {@return the names of the columns to copy} These are the columns that are not generated, and the rowid if the
+     * table has one. The rowid is omitted if columns have taken all three of its names.
+     */
     private List<String> storedColumns(String table) throws IOException {
         List<String> stored = new ArrayList<>();
         List<String> all = new ArrayList<>();

@@ -96,7 +96,8 @@ public final class Importer implements CopyTarget {
 
     private void copy(Path file) throws IOException {
         // The first transaction only checks whether the import is still needed. It ends before the file's integrity is
-        // checked, because the leader rolls back a transaction that holds the write lock while it is idle.
+        // checked. Otherwise it would sit idle with the write lock during that check, and the leader could roll it
+        // back.
         begin();
         session.rollback();
         try (SourceFile source = SourceFile.open(file)) {

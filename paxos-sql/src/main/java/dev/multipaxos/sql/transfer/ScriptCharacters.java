@@ -75,7 +75,8 @@ final class ScriptCharacters {
             if (first >= 0) {
                 in.unread(first);
             }
-            // Neither byte occurs in UTF-8. The UTF-16 decoder takes the byte order from the mark.
+            // A UTF-16 byte order mark starts with 0xFE or 0xFF, and neither occurs in UTF-8. The UTF-16 decoder takes
+            // the byte order from the mark.
             Charset charset = first == 0xFE || first == 0xFF ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
             reader = new InputStreamReader(
                     in,

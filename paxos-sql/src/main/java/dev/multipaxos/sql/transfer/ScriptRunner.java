@@ -112,7 +112,7 @@ public final class ScriptRunner {
     }
 
     /**
-     * Runs a script to its end or its first error. A transaction that is open then is rolled back.
+     * Runs a script to its end or its first error. Any transaction that is still open at that point is rolled back.
      *
      * @throws SqlFailure if a statement fails, or the script leaves a transaction open. The message names the line and
      *     the statements that have taken effect
@@ -224,8 +224,8 @@ public final class ScriptRunner {
     }
 
     /**
-     * A statement as it was written. Parsing may rewrite a statement. The server parses the statement again, so it must
-     * receive the original text, or it would rewrite the statement twice.
+     * A statement with its original text. Parsing may rewrite a statement, and the server parses it again. Sending the
+     * original text keeps the statement from being rewritten twice.
      */
     private record Checked(String text, ParsedStatement.Kind kind) {}
 

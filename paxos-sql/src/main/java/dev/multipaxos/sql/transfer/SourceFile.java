@@ -51,9 +51,9 @@ final class SourceFile implements CopySource, AutoCloseable {
         if (Files.size(file) == 0) {
             throw new IOException(file + " is empty: check that it is the right file and was copied completely");
         }
-        // To lock a file in WAL mode, SQLite creates two files beside it, which a reader cannot remove. To avoid that,
-        // a file that has no WAL or rollback journal is read without locks. Such a file is complete, and checkUnchanged
-        // detects a concurrent writer.
+        // To lock a file in WAL mode, SQLite creates two files beside it, which a read-only connection cannot remove.
+        // To avoid leaving them behind, a file that has no WAL or rollback journal is read without locks. Such a file
+        // holds all committed data, and checkUnchanged detects a concurrent writer.
         SourceFile source = new SourceFile(file, hasLog(file));
         try {
             source.begin();

@@ -90,7 +90,10 @@ class ApplyErrorsTest {
         assertThatReplayAgrees();
     }
 
-    /** Members could delete the inserted rows in different orders, so the delete must conflict instead. */
+    /**
+     * The cascade could reach the concurrently inserted rows in a different order on each member, so the delete must
+     * fail with a conflict.
+     */
     @Test
     void a_recursive_cascade_conflicts_with_concurrent_inserts() {
         createVersions("TEXT");

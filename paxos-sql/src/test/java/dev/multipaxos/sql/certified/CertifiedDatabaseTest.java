@@ -90,7 +90,7 @@ class CertifiedDatabaseTest {
     }
 
     @Test
-    void equal_databases_have_equal_digests_and_a_changed_value_changes_them(@TempDir Path directory) throws Exception {
+    void two_databases_have_equal_digests_until_a_value_differs(@TempDir Path directory) throws Exception {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrateInFormat1("1", ACCOUNTS);

@@ -38,7 +38,7 @@ final class PlainSqlite {
         }
     }
 
-    /** {@return the member's own replica} */
+    /** {@return the content of the member's own copy of the database} */
     static Map<String, List<String>> content(SqlDatabase member) {
         return member.read(Consistency.LINEARIZABLE, PlainSqlite::content);
     }
@@ -46,7 +46,8 @@ final class PlainSqlite {
     /** {@return the schema, the numbers in the header, and each table's rows with their rowids, types and bytes} */
     static Map<String, List<String>> content(Connection connection) throws SQLException {
         Map<String, List<String>> content = new TreeMap<>();
-        // SQLite stores the whitespace before the semicolon of a CREATE INDEX, which the library removes.
+        // Plain SQLite stores any whitespace before the semicolon of a CREATE INDEX, whereas the library removes that
+        // whitespace.
         content.put(
                 "schema",
                 column(

@@ -75,7 +75,7 @@ class TransferFailoverTest {
         }
     }
 
-    /** If a member stops before bootstrap is complete, the other members wait for it. */
+    /** Waits until bootstrap is complete. If a member stopped earlier, the other members would wait for it. */
     private void awaitBootstrap() {
         long begunNanos = System.nanoTime();
         for (SqlDatabase member : members) {

@@ -96,8 +96,8 @@ public final class Keyring {
     }
 
     /**
-     * Loads the key for new files. This method is called first at startup, so if it fails, no file has been modified
-     * yet.
+     * Loads the key for new files. At startup this happens before any file is modified, so a failure leaves the files
+     * unchanged.
      */
     public void choose() throws StorageException {
         current = source == null ? null : ask(source);
@@ -210,8 +210,8 @@ public final class Keyring {
     }
 
     /**
-     * Checks that a key is still supplied. Keys that were never supplied are skipped: only discarded snapshots use
-     * them, and startup does not read those.
+     * Checks that the application still supplies a key. A key that it has never supplied in this run is skipped: only
+     * discarded snapshots use such a key, and startup does not read them.
      */
     private void checkSupplied(StorageKeys keys, String id) throws StorageException {
         SecretKey before = known.get(id);
