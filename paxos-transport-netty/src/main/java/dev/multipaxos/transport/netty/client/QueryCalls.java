@@ -109,9 +109,9 @@ public final class QueryCalls {
     }
 
     /**
-     * {@return whether any query has timed out} A query's timeout doubles with each attempt. A timeout makes the client
-     * switch to another member, which disrupts the other queries. Because of the doubling, a query that no member can
-     * serve causes such switches less and less often.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt. A timeout disrupts the
+     * other queries, because the client then resends them all, possibly to another member. With the doubling, a query
+     * that no member can serve causes this disruption less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<?> query : inFlight.values()) {
