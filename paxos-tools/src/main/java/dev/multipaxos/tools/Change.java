@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
 final class Change {
     private static final long POLL_MILLIS = 100;
     private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
-    // While a change stays in one stage, updates of its progress are printed only once in this many polls.
+    // The command polls the progress of a change. While the change stays in one stage, the command prints at most one
+    // line per this many polls.
     private static final int POLLS_PER_LINE = 10;
 
     @Option(

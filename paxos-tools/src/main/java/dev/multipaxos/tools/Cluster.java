@@ -141,7 +141,8 @@ record Cluster(
                 // The transport requires queues that can hold the largest frame. The tool never fills them.
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                // A whole request may take twice the handshake deadline, so that deadline is half of the timeout.
+                // The transport lets a whole request take twice the handshake deadline. Set that deadline to half of
+                // the timeout, so that the whole request ends within the timeout.
                 .withHandshakeDeadline(half())
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);

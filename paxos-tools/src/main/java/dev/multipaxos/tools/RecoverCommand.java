@@ -124,7 +124,8 @@ final class RecoverCommand implements Callable<Integer> {
                         : counts.entrySet().stream()
                                 .map(count -> count.getValue() + " " + count.getKey())
                                 .collect(Collectors.joining(", "))));
-        // If any groups are UNCONFIRMED, the last warning lists them. Skip it, because they were printed above.
+        // If any groups are UNCONFIRMED, the last warning lists them. Skip that warning, because those groups were
+        // printed above.
         restoration.warnings().stream()
                 .limit(restoration.warnings().size() - (counts.containsKey(RestoredGroup.State.UNCONFIRMED) ? 1 : 0))
                 .forEach(warning -> output.line("WARNING: " + warning));

@@ -61,7 +61,10 @@ final class SafeToStopCommand implements Callable<Integer> {
         });
     }
 
-    /** Evaluates which members are safe to stop, using only the statuses of the members that match {@code running}. */
+    /**
+     * Evaluates which members are safe to stop, using only the statuses of the members for which the predicate {@code
+     * running} is true.
+     */
     interface Rule {
         StopSafety evaluate(IntPredicate running);
     }

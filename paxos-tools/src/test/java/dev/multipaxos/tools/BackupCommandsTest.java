@@ -105,7 +105,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void restore_creates_an_encrypted_directory_and_recover_reads_it_with_the_keys() throws IOException {
+    void the_restore_and_recover_commands_work_with_encrypted_directories() throws IOException {
         Path file = directory.resolve("backup");
         Path keys = directory.resolve("storage.keys");
         Files.writeString(keys, "2026 " + "0123456789abcdef".repeat(4) + "\r\n");

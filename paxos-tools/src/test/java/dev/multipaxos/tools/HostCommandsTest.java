@@ -96,7 +96,10 @@ class HostCommandsTest {
         return eventually(out -> true, words);
     }
 
-    /** Also waits for a condition on the output. A command can succeed while it sees no leader. */
+    /**
+     * Repeats a command until it exits with code 0 and its output meets the condition. The exit code alone may not be
+     * enough, because a command can succeed while no leader is known.
+     */
     private String eventually(Predicate<String> condition, String... words) {
         String[] out = new String[1];
         await(() -> {
@@ -192,7 +195,7 @@ class HostCommandsTest {
     }
 
     @Test
-    void transferred_leadership_stays_and_a_host_can_be_retired() {
+    void an_operator_can_transfer_leadership_move_replicas_and_retire_a_host() {
         startHosts();
         IntStream.range(0, 6).forEach(i -> create("g" + i));
         hosts.get(0).group(COUNTER, "g0").prefer(1).join();
@@ -200,8 +203,9 @@ class HostCommandsTest {
         hosts.get(0).group(COUNTER, "g2").prefer(3).join();
         await(() -> leaderOf("g0") == 1 && leaderOf("g1") == 1 && leaderOf("g2") == 3);
 
-        // Both g0 and g1 move away from their preferred leader, host 1. An operator transfers g0, and that transfer
-        // must last. For g1 only the preference changes, so g1 returns when host 1 is preferred again.
+        // The leadership of g0 and g1 moves away from their preferred leader, host 1. An operator transfers the
+        // leadership of g0, so it must stay on host 2. For g1 only the preference changes, so host 1 leads g1 again
+        // once host 1 is preferred again.
         assertThat(eventually("transfer", "2", "--group", "g0")).contains("host 2 is the leader of group \"g0\"");
         assertThat(eventually("transfer", "--from", "3")).contains("host 3 leads no group");
         hosts.get(0).group(COUNTER, "g1").prefer(2).join();

@@ -93,7 +93,8 @@ class HostDrillIT {
 
             Cluster.await(LONG, () -> Files.exists(continuous.resolve("PROGRESS")));
             beforeTime = copy(acknowledged);
-            time = Instant.now().plusMillis(50); // A leader's timestamp may be slightly off the clock.
+            // Add a margin, because a leader's timestamps may differ slightly from this clock.
+            time = Instant.now().plusMillis(50);
             Cluster.await(() -> Instant.now().isAfter(time.plusMillis(500)));
             afterTime = copy(submitted);
             awaitComplete(continuous, time, follower);
@@ -186,7 +187,7 @@ class HostDrillIT {
         }
         start(name, members, 0);
         try (HostClient client = client(members)) {
-            // A command also shows that the group can choose values.
+            // Read each sum by proposing to add 0. Unlike a read, this also shows that the group can choose values.
             List<CompletableFuture<Long>> sums = IntStream.range(0, GROUPS)
                     .mapToObj(i ->
                             client.group("g" + i, Codec.int64(), Codec.int64()).propose(0L))

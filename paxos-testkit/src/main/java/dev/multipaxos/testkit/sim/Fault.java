@@ -98,7 +98,10 @@ public enum Fault {
      * A node restarts with the next application version and accepts larger commands. This is a change, not a failure.
      */
     UPGRADES,
-    /** The leader periodically transfers leadership to another member. On hosts, a preferred leader is set. */
+    /**
+     * The leader periodically transfers leadership to another member. On hosts (processes that run many groups), this
+     * fault instead sets a group's preferred leader.
+     */
     HAND_OVER,
     /**
      * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over
@@ -123,8 +126,8 @@ public enum Fault {
      */
     FOREIGN_DIRECTORY,
     /**
-     * A joining node runs an earlier library version and holds the state of another cluster. It announces that state
-     * and offers it to other nodes. No node may accept that state.
+     * A joining node runs an earlier library version and holds the state of another cluster. The node announces that
+     * state and offers the state to other nodes. No node may accept that state.
      */
     FOREIGN_JOINER,
     /** The connections to a running host are closed, and its peers reconnect. Only for hosts. */

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
  * <p><b>Where corruption is injected.</b> A journal is written in batches, one for each fsync, and each batch header
  * records that the earlier batches are durable. No header follows the last batch, so recovery cannot distinguish
  * corruption in that batch from a torn write ({@code docs/internals/storage.md}, Limits). The simulation therefore
- * corrupts a journal only at positions before the last synced batch. The header of that batch then follows the
- * corrupted data. Every such corruption must be detected.
+ * corrupts a journal only at positions before the last synced batch. The header of the last synced batch then shows
+ * that the corrupted data had been durable. Every such corruption must be detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;
@@ -52,7 +52,7 @@ final class FileContent {
     }
 
     /**
-     * Turns the file into a journal segment, which is written in batches from the start of the file. This happens to
+     * Turns the file into a journal segment, whose first batch is written at the beginning of the file. This happens to
      * recycled segments, and to the file that reserves space for use on a full disk.
      */
     void becomeJournal() {

@@ -144,8 +144,8 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Connects a joining node that runs an earlier version. That version does not verify its state machine's store, so
-     * the node is admitted.
+     * Connects a joining node that runs an earlier version. That version does not check which cluster the state
+     * machine's store belongs to, so the node is admitted although it holds the other cluster's state.
      */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes founding = node.foundingRecord();
@@ -187,9 +187,9 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Sends the given node a message that claims the other cluster's progress. The sender is the joining node that
-     * holds that cluster's state. If the receiver trusts the message, the checks of agreement, validity and liveness
-     * fail.
+     * Sends the given node a message in which the sender claims to have the log up to slot {@code progress}, the end of
+     * the other cluster's log. The sender is the joining node that holds that cluster's state. If the receiver trusts
+     * the message, the checks of agreement, validity and liveness fail.
      */
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;
@@ -206,7 +206,7 @@ final class ForeignStateFaults {
                 joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, message), PeerCodec.body(message)), false);
     }
 
-    /** Checks that the node does not consider a slot chosen unless some member has voted in that slot. */
+    /** Checks that some member has voted in each slot that the node considers chosen. */
     void checkProgress(SimulatedNode node) {
         if (!swarm.has(Fault.FOREIGN_JOINER)) {
             return;

@@ -71,7 +71,7 @@ final class GroupChecker {
         found.accept(new AssertionError(wrong.getMessage() + " (" + this + ")", cause == null ? wrong : cause));
     }
 
-    /** Runs checks that throw. */
+    /** Runs checks that throw on a violation, and reports the violation without rethrowing it. */
     void guard(Runnable checks) {
         try {
             checks.run();
@@ -233,7 +233,10 @@ final class GroupChecker {
         }
     }
 
-    /** Checks a durable record. Journal compaction and replay repeat records that were checked before. */
+    /**
+     * Checks a durable record. The record may have been checked before, because journal compaction copies records and a
+     * restart replays them.
+     */
     void durable(int member, Record record, boolean isReplayed) {
         ConsensusChecker rules = requireNonNull(consensus);
         DurableFacts disk = disk(member);

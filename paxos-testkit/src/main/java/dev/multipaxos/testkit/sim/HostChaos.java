@@ -44,7 +44,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         this.network = world.network;
         this.names = load.names();
         world.beginFaults();
-        // The faults in PROPERTIES are present from the start, so count them as injected now. A slow disk or state
+        // The faults in PROPERTIES are present throughout the run, so count them as injected now. A slow disk or state
         // machine is counted only when it delays a step.
         PROPERTIES.stream()
                 .filter(fault -> fault != Fault.SLOW_DISK && fault != Fault.SLOW_STATE_MACHINE)

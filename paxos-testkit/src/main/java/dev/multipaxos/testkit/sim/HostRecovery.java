@@ -167,7 +167,10 @@ final class HostRecovery {
                 group -> waiting.contains(group.id()));
     }
 
-    /** Replaces any host that has lost its disk, and waits until all changes in the catalog are complete. */
+    /**
+     * Replaces any host that has lost its disk, and waits until all changes in the catalog (the list of groups and
+     * their replicas) are complete.
+     */
     void settle() {
         for (SimulatedHost host : List.copyOf(world.all())) {
             if (host.isGone() && host.disk.isDamaged()) {
@@ -358,7 +361,8 @@ final class HostRecovery {
     /**
      * {@return whether a snapshot transfer prevents the deletion of old segments} For half a minute, the sender of a
      * snapshot keeps the log entries that follow that snapshot. Journal compaction normally copies these entries to new
-     * segments. It leaves them in the old segments if they belong to the catalog, or if the disk has corruption.
+     * segments. Compaction leaves the entries in the old segments if they belong to the catalog, or if the disk has
+     * corruption.
      */
     private static boolean keepsLogInPlace(SimulatedHost host) {
         return host.runtime().catalogNode().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE

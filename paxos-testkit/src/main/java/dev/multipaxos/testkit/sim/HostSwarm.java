@@ -86,7 +86,8 @@ record HostSwarm(
      * injected.
      */
     int hostsMax() {
-        // No host joins a lone initial host, because that host would have to be restarted first.
+        // A cluster that was bootstrapped with one host gets no new hosts, because its host would first have to be
+        // restarted with `join`.
         return hosts == 1 ? 1 : hosts + HOSTS_JOINING;
     }
 

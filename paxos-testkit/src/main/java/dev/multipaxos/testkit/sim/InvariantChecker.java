@@ -35,7 +35,7 @@ final class InvariantChecker {
     private final Map<Long, Long> hashes = new HashMap<>(); // by slot: the hash of all results up to that slot
     private final Map<Long, Bytes> commands = new HashMap<>(); // submitted commands, by call id
     private final Map<Long, Long> places = new HashMap<>(); // where commands were executed, by the call's id
-    // The executed prefix at the time that each read was submitted, by call id.
+    // For each read, by call id: the last slot that any node had executed when the read was submitted.
     private final Map<Long, Long> reads = new HashMap<>();
 
     private final Load<?, ?> load;

@@ -29,8 +29,9 @@ final class LeaderInvariants {
 
     /**
      * Checks that while one node holds a lease, no other node leads with a higher ballot. The exception is a leader
-     * that was elected by an old configuration, which the lease holder knows to be replaced. Such a leader is harmless:
-     * until the new configuration also elects it, it can only choose values that are already chosen.
+     * that was elected by an old configuration (set of members), when the lease holder already knows the new
+     * configuration. Such a leader is harmless. Until the new configuration also elects that leader, the leader can
+     * choose only values that are already chosen.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

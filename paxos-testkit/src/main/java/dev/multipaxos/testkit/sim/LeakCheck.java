@@ -70,7 +70,7 @@ final class LeakCheck {
         }
     }
 
-    /** {@return whether every field was empty in at least one scan} */
+    /** {@return whether no leak was found, which means that each field was zero or empty in at least one scan} */
     boolean areNone() {
         return least != null && least.isEmpty();
     }

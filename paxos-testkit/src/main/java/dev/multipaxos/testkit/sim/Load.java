@@ -55,7 +55,10 @@ final class Load<C, R extends @Nullable Object> {
         this(new GuardedWorkload<>(workload, null), paddingMax, random, clock, (id, answer) -> {});
     }
 
-    /** Creates a load that also passes each definite outcome to {@code outcomes}: a result, or null for a refusal. */
+    /**
+     * Creates a load that also passes each known outcome of a call to {@code outcomes}. The outcome is the call's
+     * result, or null if the call was definitely not executed.
+     */
     Load(
             GuardedWorkload<C, R> workload,
             int paddingMax,
@@ -148,7 +151,8 @@ final class Load<C, R extends @Nullable Object> {
 
     /**
      * {@return the state machine that a node uses after its next start} The state machine accepts commands in the
-     * layout of this class. {@code mayHaveStore} specifies whether the state machine may have its own store.
+     * layout that the class comment describes. {@code mayHaveStore} specifies whether the state machine may have its
+     * own store.
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);

@@ -125,8 +125,8 @@ final class NodeChaos extends Chaos<SimulatedNode> {
     }
 
     /**
-     * Delays lease grants, so that they may arrive after they have expired. The granting nodes may also restart in the
-     * meantime.
+     * Pauses the leader, and sometimes also delays the lease grants that the other nodes send to it. A grant may then
+     * have expired by the time that the leader handles it. The granting nodes may restart during the pause.
      */
     private void delayGrants() {
         long heartbeat = (long) swarm.parameters().heartbeatTicks() * Swarm.TICK_MICROS;

@@ -23,7 +23,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     // One in eight frames is decoded and checked even if the run is not traced.
     private static final int DECODED_MASK = 7;
-    // one run in this many also searches for a linearization without using the log
+    // One run in this many also checks linearizability by searching for a valid order of the calls, without using the
+    // order of the log.
     static final int BLIND_SEARCHES = 8;
     /**
      * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
@@ -31,8 +32,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
-    // How long the leak check waits for a node's state to empty. The sender of a snapshot keeps state about the
-    // receiver for 30 s.
+    // How long the leak check waits for a node to release its temporary state. The wait must exceed 30 s, because the
+    // sender of a snapshot keeps state about the receiver for that long.
     private static final long QUIET_MICROS = 40_000_000;
 
     private final long seed;

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the state machine for one incarnation of a node, which lasts from a start to the next stop or crash. The
- * wrapper reports each execution to the {@link InvariantChecker}. It also keeps a hash of all results, whether they
- * came from the state machine or from the session table.
+ * wrapper reports each execution to the {@link InvariantChecker}. It also keeps a hash of all results, including the
+ * cached results that the session table returns for duplicate commands.
  */
 final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper {
 

@@ -26,11 +26,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). The outcome of a
- * command depends on the sizes of earlier results, because a session is evicted if the cached results grow too large.
- * Those sizes are known only after execution. The model therefore computes the expected outcome of each command at the
- * moment when the first node executes that command. Every node's outcome is compared with the model. Without the model,
- * a bug that affects all nodes equally would go unnoticed.
+ * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). A client session
+ * caches the results of its commands, so that a retried command receives its original result. A session is evicted if
+ * the cached results grow too large, so the outcome of a command depends on the sizes of earlier results. Those sizes
+ * are known only after execution. The model therefore computes the expected outcome of each command at the moment when
+ * the first node executes that command. Every node's outcome is compared with the model. Without the model, a bug that
+ * affects all nodes equally would go unnoticed.
  */
 final class SessionModel {
 

@@ -90,8 +90,8 @@ final class Shrinker {
     }
 
     /**
-     * Returns whether a run fails later than the smallest failing run so far. A run with fewer groups never counts as
-     * later, because it is simpler.
+     * Returns whether a run fails later than the smallest failing run so far. The result is false for a run with fewer
+     * groups, because such a run is simpler even if it fails later.
      */
     private boolean isLater(Violation found) {
         return found.event() > best.event()

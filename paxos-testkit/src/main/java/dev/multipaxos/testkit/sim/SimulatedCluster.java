@@ -59,7 +59,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
 
     /**
      * {@return whether a process has stopped as a result of a connection's handshake, although both sides had accepted
-     * the handshake}
+     * the handshake} This happens when the simulation stops an {@link Impostor} that a peer has admitted.
      */
     boolean endsAtHandshake(int connector, int target) {
         return false;

@@ -202,8 +202,9 @@ final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Restricts the next lost write to journal writes, and schedules a power loss after that write. Once enough later
-     * data is durable, the storage is required to detect the missing write. The power is cut at that moment.
+     * Makes {@link #loseNextWrite} drop the next journal write rather than the next write to any file, and schedules a
+     * power loss after the dropped write. Once enough later data is durable, the storage is required to detect the
+     * missing write. The power is cut at that moment.
      */
     void losePowerWhenMarked() {
         shows = true;

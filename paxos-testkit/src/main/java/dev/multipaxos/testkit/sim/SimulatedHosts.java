@@ -147,7 +147,10 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     // ---- faults
 
-    /** Selects the zones and roles of the hosts that are created from now on, and the faults of their hardware. */
+    /**
+     * Applies a run's random choices to the hosts that are created from now on. The choices determine each host's zone,
+     * whether the host is a witness, and the faults of its clock and disk.
+     */
     final void follow(HostSwarm chosen) {
         scenario = chosen;
         for (int id = 1; id <= observer.nodes(); id++) {

@@ -164,8 +164,8 @@ final class SimulatedNetwork {
     }
 
     /**
-     * {@return whether any messages are being held back} If messages are held back for two nodes at once, the cluster
-     * usually makes no progress.
+     * {@return whether any messages are being held back} Callers use this to avoid holding back messages for two nodes
+     * at once, which would usually stop all progress.
      */
     boolean isDelaying() {
         return late.stream().anyMatch(held -> held != null && simulation.now() < held.until);

@@ -484,8 +484,9 @@ final class SimulatedNode extends SimulatedProcess {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        // A node with a full disk may lead only for two reasons: it is the only member (before or after a membership
-        // change), or it is transferring leadership. When the reason ends, the node may lead for one more turn.
+        // A node with a full disk may lead only for two reasons: it is the only member, or it is transferring
+        // leadership. During a membership change, being the only old member or the only new member is enough. When
+        // neither reason applies any longer, the node may lead for one more turn.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(

@@ -16,9 +16,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a simulated node to a state machine that has its own store (database). The store is on the same disk as the
- * node's files, but is separate from those files. A power loss may therefore occur while the store is being written, in
- * the middle of a slot or during an {@code install}.
+ * Connects a simulated node to a state machine that has its own store (database). The store has its own files, but
+ * counts as being on the node's disk. A power loss of that disk may therefore interrupt a write to the store, either in
+ * the middle of a slot or during the {@code install} of a snapshot.
  */
 record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable, SimulatedDisk disk)
         implements DurableStateMachine<Bytes, Bytes>, StateMachineWrapper {

@@ -17,7 +17,7 @@ public enum Situation {
     TWO_LEADERS,
     /** A leader stepped down while some of its proposed slots were not yet chosen. */
     STEPPED_DOWN_WITH_OPEN_SLOTS,
-    /** A leader that knew of no higher ballot stepped down because it lost contact with a quorum. */
+    /** A leader stepped down because it lost contact with a quorum, and not because it learned of a higher ballot. */
     STEPPED_DOWN_UNHEARD,
     /** A node became leader after a restart. */
     LED_IN_ANOTHER_LIFE,
@@ -175,7 +175,7 @@ public enum Situation {
     /** A node detected disk corruption, reported it and stopped permanently. */
     DAMAGE_FOUND,
     /**
-     * A node found its disk intact at a start, although it had detected data loss on that disk at the previous start.
+     * A node detected data loss on its disk at one start, and found the disk intact at the next start.
      */
     DISK_REPAIRED,
     /**
@@ -184,8 +184,8 @@ public enum Situation {
      */
     SCRUB_FOUND_DAMAGE,
     /**
-     * A round of the scrubber found no corruption, although an earlier round had found some. A snapshot and a trim had
-     * made the corrupt data obsolete.
+     * The scrubber found corruption. A snapshot and a trim then made the corrupt data obsolete, and a later check of
+     * the whole disk found no corruption.
      */
     DAMAGE_REPAIRED,
     /** A node that had lost chosen values recovered by fetching them from its peers. */

@@ -135,7 +135,7 @@ final class StoreFacts {
 
     /**
      * {@return whether {@code open} returns {@code LOST} for a new store} Only then may the simulation delete the
-     * store, because the node could not otherwise notice the loss.
+     * store, because {@code LOST} is the only way for the node to notice the loss.
      */
     boolean mayBeLost() {
         return reportsLost;

@@ -74,8 +74,8 @@ record Swarm(
     static final int TICK_MICROS = 1_000;
 
     /**
-     * The upper bound for recorded seeds. A seed is recorded if its run finds a deliberately injected bug, so that a
-     * test can replay that run.
+     * The upper bound for recorded seeds. A <i>recorded seed</i> is a seed whose run finds a deliberately injected bug,
+     * and which a test stores in order to replay that run.
      */
     private static final long RECORDED_MAX = 1_000_000;
 
@@ -295,8 +295,8 @@ record Swarm(
     }
 
     /**
-     * {@return the interval, in log time, at which members compare their states, or 0 for never} Whether they compare
-     * is decided in the same way as {@link #hasHandOvers}.
+     * {@return the interval, in log time, at which members compare their states, or 0 for never} As in {@link
+     * #hasHandOvers}, the comparison is disabled for recorded seeds.
      */
     long intervalMillis() {
         return intervalMillis(parameters.jitterSeed());
@@ -398,7 +398,7 @@ record Swarm(
     /**
      * Adds leases. In the simulation, a lease may be longer than the election timeout, although {@code Timing} does not
      * allow this. With such a long lease, only the lease itself prevents other nodes from being elected. The leader
-     * relies on only a part of each lease, to allow for the clock drift of {@link #clockRate}.
+     * treats each lease as shorter than it is, to allow for the clock drift of {@link #clockRate}.
      */
     private static Parameters withLeases(Parameters parameters, double elections, boolean drift) {
         long nanos = (long) (elections * parameters.electionTicks() * TICK_MICROS * 1_000);

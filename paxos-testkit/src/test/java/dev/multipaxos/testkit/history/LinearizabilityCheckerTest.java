@@ -115,7 +115,7 @@ class LinearizabilityCheckerTest {
                 2L);
     }
 
-    /** The call's effect also cannot be undone, and cannot precede the call's invocation. */
+    /** Also checks that the call's effect cannot be undone, and cannot precede the call's invocation. */
     @Test
     void a_call_of_unknown_outcome_takes_effect_at_most_once() {
         assertBlames(

@@ -116,7 +116,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_transaction_sees_its_own_writes_and_only_after_it_made_them() {
+    void a_transaction_sees_its_own_earlier_writes_but_not_its_later_ones() {
         new Run().ok(append("x", 1), list("x")).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
         new Run().ok(write("r", 1), read("r", null)).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
         new Run().ok(list("x", 1), append("x", 1)).has(Kind.OWN_WRITES, Kind.WRONG_READ);
@@ -137,7 +137,10 @@ class TransactionCheckerTest {
         }
     }
 
-    /** At the same timestamp, read-only transactions are ordered after writers. Two writers must not conflict. */
+    /**
+     * At the same timestamp, read-only transactions are ordered after writers. Two writers may share a timestamp only
+     * if neither writes a key that the other reads or writes.
+     */
     @Test
     void transactions_may_share_a_timestamp() {
         Transaction<String, Integer> writer = at(1, 0, 5, 7, write("r", 1));
@@ -178,7 +181,10 @@ class TransactionCheckerTest {
                 .isPresent();
     }
 
-    /** Even that check rejects the history if the outcome of one of the two writes is unknown. */
+    /**
+     * The check by dependencies rejects a value that is written twice to one key. The check by timestamps accepts such
+     * a history, provided that the outcomes of both writes are known.
+     */
     @Test
     void only_the_timestamp_check_allows_a_value_to_be_written_twice() {
         Run run = new Run().ok(write("r", 1));

@@ -60,7 +60,7 @@ class DiagramTest {
     }
 
     @Test
-    void lost_and_duplicate_messages_crashes_and_fsyncs_are_marked() {
+    void the_diagram_marks_crashes_fsyncs_and_lost_or_duplicate_messages() {
         String svg = draw(
                 new Step.AtNode(1, 5, 1, Step.Kind.FORCED, "has forced 1 records"),
                 new Step.Sent(1, 10, 1, 1, 2, ACCEPT),

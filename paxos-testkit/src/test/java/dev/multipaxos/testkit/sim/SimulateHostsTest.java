@@ -28,7 +28,7 @@ class SimulateHostsTest {
     }
 
     @Test
-    void host_seeds_run_with_the_setting_groups() {
+    void setting_a_number_of_groups_makes_the_command_simulate_hosts() {
         String[] arguments = {"--config", "groups=2,faults=KILL", "--first", "1", "--seeds", "1", "--events", "500"};
 
         assertThat(Simulate.run(arguments, out, out)).isZero();
@@ -36,7 +36,7 @@ class SimulateHostsTest {
     }
 
     @Test
-    void a_fault_of_hosts_cannot_be_forced_on_standalone_nodes() {
+    void a_fault_that_needs_hosts_cannot_be_forced_on_standalone_nodes() {
         assertThat(Simulate.run(new String[] {"--config", "force=RETIRE_HOST"}, out, out))
                 .isEqualTo(2);
         assertThat(output()).contains("needs hosts");

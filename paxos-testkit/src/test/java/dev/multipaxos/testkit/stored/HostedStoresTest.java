@@ -60,7 +60,7 @@ class HostedStoresTest {
 
     /** The group type is declared as stored, but the workload does not override {@code stateMachine(Place)}. */
     @Test
-    void a_stored_type_whose_workload_ignores_the_place_is_rejected() {
+    void a_stored_type_is_rejected_if_its_workload_ignores_the_simulated_directory() {
         Tallies workload = new Tallies(
                 GroupType.stored("tally", (name, store) -> new Tally(Path.of(name), 1, 1), NUMBERS, Codec.int64()));
 

@@ -48,7 +48,8 @@ class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
     @Override
     public long open(Consumer<Entry> found) throws IOException {
         if (!Files.exists(file)) {
-            return LOST; // a node treats a new store like a lost one
+            // A missing file may mean that the store is new or that it was lost. LOST is correct in both cases.
+            return LOST;
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file)));
         slot = in.readLong();
