@@ -136,8 +136,8 @@ class RebuildingTest {
     }
 
     /**
-     * The two disks together hold every slot. However, a node must serve slots that come after a slot that it has lost
-     * itself.
+     * The two disks together hold every slot. Node 1 has lost slots 4 and 8, and node 3 has lost slot 6. Each node must
+     * therefore serve a slot that comes after its own first lost slot.
      */
     @Test
     void two_nodes_that_lost_different_slots_rebuild_from_each_other_while_the_third_is_down() {
@@ -236,7 +236,10 @@ class RebuildingTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.node(1).executed).hasSize(11);
     }
 
-    /** The snapshot may contain a membership change that has made this node the only member. */
+    /**
+     * The node must not depend on a peer here, because the snapshot may contain a membership change that has made this
+     * node the only member.
+     */
     @Test
     void the_slots_after_a_snapshot_are_read_from_the_local_disk_without_any_peer() {
         cluster.crash(1);
@@ -249,6 +252,7 @@ class RebuildingTest {
         assertThat(cluster.replica(3).isRebuilding()).isFalse();
     }
 
+    /** A node reports which slots it holds durably. Rebuilt slots are not written to the journal. */
     @Test
     void a_node_reports_rebuilt_slots_as_held_only_after_a_snapshot_covers_them() {
         heal();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests how a replica's initial state is rebuilt from its journal, including a trimmed or corrupt journal. */
 class ReplayTest {
 
     private static final Ballot FIRST = new Ballot(1, 1);

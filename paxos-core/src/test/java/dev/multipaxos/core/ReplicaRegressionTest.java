@@ -120,9 +120,9 @@ class ReplicaRegressionTest {
     }
 
     /**
-     * A leader checks in each period that a quorum has responded. The bug occurred with five members: after a quorum
-     * had responded, one more acknowledgement started the next period. A duplicate of that acknowledgement was then
-     * counted in the new period.
+     * A leader checks once per period that a quorum has responded to its heartbeats. The bug occurred with five
+     * members: after a quorum had responded, one more acknowledgement started the next period. A duplicate of that
+     * acknowledgement was then counted in the new period.
      */
     @Test
     void a_repeated_acknowledgement_leaves_the_state_equal() {

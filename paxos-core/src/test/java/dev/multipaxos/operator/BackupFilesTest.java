@@ -185,7 +185,7 @@ class BackupFilesTest {
     }
 
     @Test
-    void a_missing_progress_record_is_a_shortfall_only_for_an_encrypted_log() throws IOException {
+    void a_missing_progress_file_is_a_shortfall_only_for_an_encrypted_log() throws IOException {
         samples(false).all();
         Files.delete(backupPath.resolve("PROGRESS"));
         assertThat(open().trouble()).isEmpty();
@@ -231,7 +231,7 @@ class BackupFilesTest {
     }
 
     @Test
-    void a_time_after_the_last_confirmation_is_a_shortfall() throws IOException {
+    void restoring_to_a_time_after_the_log_was_last_known_to_be_complete_is_a_shortfall() throws IOException {
         samples(false).all();
         assertThat(at(60_000).shortfall()).isEmpty();
         assertThat(at(60_001).shortfall()).contains("complete only up to 1970-01-01T00:01:00Z");
@@ -242,6 +242,7 @@ class BackupFilesTest {
                 .isNotEmpty();
     }
 
+    /** The old membership is the membership of the cluster from which the backup was taken. */
     @Test
     void the_old_membership_is_that_of_the_last_restored_slot() throws IOException {
         Configuration zoned = new Configuration(

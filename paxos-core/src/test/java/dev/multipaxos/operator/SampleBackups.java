@@ -73,8 +73,8 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     }
 
     /**
-     * Writes backups of slots 10 and 20, and the log from slot 11 to 30. The log is recorded as confirmed at 60
-     * seconds.
+     * Writes backups of slots 10 and 20, and the log from slot 11 to 30. The directory records that the log is complete
+     * up to the time of 60 seconds.
      */
     void all() throws IOException {
         backup(10);

@@ -281,7 +281,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_bounded_staleness_read_needs_no_request_right_after_a_confirmation() {
+    void a_bounded_staleness_read_sends_no_message_right_after_a_quorum_has_confirmed_another_read() {
         nanos += 90;
         CompletableFuture<Integer> confirmed = read();
         turn();

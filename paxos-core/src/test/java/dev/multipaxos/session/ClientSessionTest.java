@@ -10,6 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the client side of a session. The sequence numbers of the pending calls must lie within a window of fixed size.
+ */
 class ClientSessionTest {
 
     private static final int WINDOW = 4;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the encodings of format 2 of the catalog (the list of all groups and their hosts). They must never change.
- * {@link HostBytesTest} has format 1.
+ * {@link HostBytesTest} covers format 1.
  */
 class CatalogBytesTest {
 

@@ -105,6 +105,7 @@ class HostBytesTest {
                         + " 600c 680e 7209 0809924e0b 09000000");
     }
 
+    /** A claim announces that the sending host leads a group. */
     @Test
     void a_host_heartbeat_with_an_incomplete_or_out_of_range_claim_is_refused() {
         String minusOne = "ffffffffffffffffff01";

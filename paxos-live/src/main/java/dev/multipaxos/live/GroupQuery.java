@@ -4,9 +4,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The groups that a browser asks a host about. The report of a node does not depend on the query.
+ * Selects the groups that a host's report shows to a browser. A node runs only one group, so its report ignores the
+ * query.
  *
- * @param search text that the names of the listed groups must contain, in any case; empty for all groups
+ * @param search text that the names of the listed groups must contain, ignoring case; empty for all groups
  * @param group the name of the group whose details are wanted; empty for none
  */
 record GroupQuery(String search, String group) {

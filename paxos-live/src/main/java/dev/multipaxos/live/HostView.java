@@ -28,7 +28,7 @@ final class HostView implements ProcessView {
     /** A group that is this many slots behind is shown as lagging. Fewer slots may simply be in flight. */
     private static final int LAG_SLOTS = 100;
 
-    /** What is wrong with a group on this host, from the worst to nothing. */
+    /** What is wrong with a group on this host. The constants are ordered from most to least severe. */
     private enum Trouble {
         STOPPED,
         STALLED,

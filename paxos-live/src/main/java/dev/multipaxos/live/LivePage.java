@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * according to {@link NodeHealth#isLive} and {@link NodeHealth#isReady}. {@code /health} responds with the problems as
  * JSON.
  *
- * <p>An address has the form {@code PORT} or {@code HOST:PORT}. With only a port, the page is reachable only from this
- * machine. Port 0 selects any free port. There is no authentication: any client that can connect can read the page. A
- * page on {@code localhost} responds only to requests that address it by a local name.
+ * <p>An address has the form {@code PORT} or {@code HOST:PORT}. If the host is omitted, the page is reachable only from
+ * this machine. Port 0 selects any free port. There is no authentication: any client that can connect can read the
+ * page. A page on {@code localhost} responds only to requests that address it by a local name.
  *
  * <p>Thread-safe. The page's threads do not keep the process alive.
  */
@@ -53,8 +53,8 @@ public final class LivePage implements AutoCloseable {
      *
      * @param node a node in this process; the page and the node may be closed in either order
      * @param address the listen address, such as {@code 8081}
-     * @param others the addresses of the other members' pages; if a member does not report its own state, the page
-     *     marks that member's state as second-hand
+     * @param others the addresses of the other members' pages; if a member's page does not respond, this page shows
+     *     only which other members can still reach that member
      * @return the running page
      * @throws IllegalArgumentException if an address is malformed
      * @throws UncheckedIOException if the page cannot listen on the address

@@ -77,8 +77,8 @@ final class RangeStatusCache implements AutoCloseable {
 
     /**
      * Stores a response. Its request counters are treated as if they were read when the query started. That is accurate
-     * even for a slow query, because the ranges that respond do so at once, and the query then only waits for the
-     * unresponsive ranges.
+     * even for a slow query: the responsive ranges answer at once, and the rest of the time is spent waiting for the
+     * unresponsive ones.
      */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One caller's wait for a lock. The caller has a claim, which is its place in the lock's queue. It repeats the command
- * that creates or renews the claim until a reply names it as the holder. Between these commands, it removes holders
- * that have timed out, and pauses. A watch on the lock ends a pause early, but correctness does not depend on the
- * watch. Owned by the calling thread.
+ * One caller's wait for a lock. The caller has a claim, which is its place in the lock's queue. The caller repeats the
+ * command that creates or renews the claim, until a reply names that claim as the holder. Between these commands, the
+ * caller removes any holder that has timed out, and then pauses. A watch on the lock ends a pause early, but
+ * correctness does not depend on the watch. Owned by the calling thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
 final class Acquisition {
@@ -44,7 +44,10 @@ final class Acquisition {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /** Acquires the lock. Unless {@code waits} is true, a live holder or any failure ends the attempt. */
+    /**
+     * Acquires the lock. If {@code waits} is false, the attempt ends at the first failure, or if the lock has another
+     * holder that has not timed out.
+     */
     Optional<FencedLock> run(boolean waits) throws InterruptedException {
         claim.withdrawn.thenRun(wakeUps::release);
         FencedLock lock = null;

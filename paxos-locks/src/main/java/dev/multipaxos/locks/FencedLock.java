@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An acquired lock. It is renewed in the background until it is released or lost. Close it in either case. The lock
- * belongs to no thread, and all methods are thread-safe and do not block.
+ * An acquired lock. It is renewed in the background until it is released or lost. Always close it, even if it was lost.
+ * The lock belongs to no thread, and all methods are thread-safe and do not block.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 public final class FencedLock implements AutoCloseable {
@@ -45,8 +45,9 @@ public final class FencedLock implements AutoCloseable {
     }
 
     /**
-     * {@return the fencing token, which is higher than that of every earlier holder} The token never changes. See
-     * {@code docs/guide/locks.md} for what a restore from a backup requires.
+     * {@return the fencing token, which is higher than that of every earlier holder} The token never changes. After a
+     * cluster is restored from a backup, tokens keep increasing only under the conditions in {@code
+     * docs/guide/locks.md}.
      */
     public long token() {
         return token;

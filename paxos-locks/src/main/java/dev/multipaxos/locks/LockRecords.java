@@ -39,7 +39,7 @@ final class LockRecords {
         return value == null ? new LockQueue(name) : LockQueue.decode(name, value);
     }
 
-    /** {@return the lock at an index modulo the count, or an empty queue if there are no locks} */
+    /** {@return the lock whose number is {@code index} modulo the count of locks; an empty queue if there are none} */
     LockQueue sample(long index) {
         long count = number(COUNT);
         byte[] name = count == 0 ? null : store.get(key(INDEX + Math.floorMod(index, count)));

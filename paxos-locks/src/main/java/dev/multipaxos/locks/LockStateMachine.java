@@ -28,7 +28,7 @@ public final class LockStateMachine implements StateMachine<byte[], byte[]> {
     /** The codec for both commands and results. */
     public static final Codec<byte[]> CODEC = Codec.of(bytes -> bytes, bytes -> bytes);
 
-    /** The type of a host's groups that contain only locks. */
+    /** The group type with which a host runs groups that contain only locks. */
     public static final GroupType<LockStateMachine, byte[], byte[]> TYPE =
             GroupType.of("multipaxos-locks", name -> new LockStateMachine(), CODEC, CODEC);
 

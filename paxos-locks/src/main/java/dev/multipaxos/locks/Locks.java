@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * fair and not reentrant. A lock's name has 1 to 255 bytes of UTF-8. See {@code docs/guide/locks.md}.
  *
  * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the {@link GroupHandle}
- * that this instance uses. Those methods throw {@link IllegalStateException} if this instance is closed, and {@link
- * PaxosException} if a retry cannot help.
+ * that this instance uses. The blocking methods throw {@link IllegalStateException} if this instance is closed, and
+ * {@link PaxosException} if a retry cannot help.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
 public final class Locks implements AutoCloseable {

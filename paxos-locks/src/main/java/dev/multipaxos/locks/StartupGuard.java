@@ -27,7 +27,10 @@ final class StartupGuard {
         this.delay = delay;
     }
 
-    /** {@return the time from which locks may be used} The first call also shows that the cluster serves locks. */
+    /**
+     * {@return the time from which locks may be used} The first call queries a replica's uptime, so its success also
+     * proves that the state machine handles lock requests.
+     */
     CompletableFuture<Long> endNanos() {
         Long known = endNanos;
         if (known != null) {

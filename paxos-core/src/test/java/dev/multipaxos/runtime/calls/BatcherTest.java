@@ -338,6 +338,7 @@ class BatcherTest {
         assertThat(batcher.propose(driver, 0)).isFalse();
     }
 
+    /** A state machine's timer fires only when a batch advances the time, so an idle leader proposes one. */
     @Test
     void a_due_timer_triggers_a_timestamp_batch_unless_commands_are_proposed_anyway() throws Exception {
         long[] millis = {1_700_000_000_000L};
@@ -367,8 +368,8 @@ class BatcherTest {
     }
 
     /**
-     * Log time is the time given by the batches' timestamps. A jump could make sessions expire, so the leader first
-     * refreshes every session with a keep-alive.
+     * Log time is the time given by the batches' timestamps. A forward jump of log time could make sessions expire, so
+     * the leader first refreshes every session with a keep-alive.
      */
     @Test
     void log_time_jumps_forward_only_after_a_refresh_of_all_sessions_is_chosen() throws Exception {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests how a node tracks its latest read index, whose age decides whether a bounded-staleness read may run. */
 class LastReadIndexTest {
 
     private long now = -50; // System.nanoTime can be negative.

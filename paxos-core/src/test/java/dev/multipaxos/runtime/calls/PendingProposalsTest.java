@@ -74,8 +74,8 @@ class PendingProposalsTest {
     }
 
     /**
-     * Regression test for seed 500388: every retry of an OPEN opens a session. If the session table is full, each new
-     * session evicts another session.
+     * Regression test for seed 500388: every retry of an {@code OPEN} command opens another session. If the session
+     * table is full, each new session evicts an existing one.
      */
     @Test
     void requests_to_open_a_session_on_a_slow_leader_back_off() {
@@ -100,7 +100,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void a_call_whose_slot_may_have_been_skipped_is_resent_with_the_same_sequence_number() {
+    void a_call_that_an_installed_snapshot_may_cover_is_resent_with_the_same_sequence_number() {
         added();
         openSession();
         proposals.submit(leader, 0);

@@ -92,6 +92,7 @@ class ProposalEndsTest {
         assertThatThrownBy(call.future()::join).hasCauseInstanceOf(how);
     }
 
+    /** A bookmark records the last slot that the caller has seen. */
     @Test
     void a_result_advances_the_bookmark_and_is_acknowledged_with_the_next_command() {
         ProposeCall<String> call = sendFirstCall(100);

@@ -214,6 +214,7 @@ class SessionGraceTest {
         assertSessionsLastExactlyOneTimeout(IDS_PER_BATCH);
     }
 
+    /** A round renews every session once. Log time may then advance by less than one session timeout. */
     @Test
     void sessions_that_need_several_batches_are_renewed_in_rounds() {
         open(35);
@@ -365,8 +366,8 @@ class SessionGraceTest {
     }
 
     /**
-     * The keep-alives that follow an outage carry a marker. Earlier versions ignore the marker, and treat every command
-     * as a use of its session.
+     * The keep-alives that follow an outage carry a marker. Earlier library versions ignore the marker, and treat every
+     * command as a use of its session.
      */
     @Test
     void a_member_of_an_earlier_version_reaches_the_same_session_table_after_outages() throws IOException {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests watches, which are queries that run again after a change that may affect their results. */
 class WatchesTest {
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}

@@ -121,6 +121,7 @@ class JournalJobTest {
         assertThat(isWrittenOnLoop(job)).isTrue();
     }
 
+    /** A runtime record is a journal record that is not part of the consensus protocol. */
     @Test
     void the_journal_thread_writes_while_the_loop_is_busy_or_a_runtime_record_is_queued() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);

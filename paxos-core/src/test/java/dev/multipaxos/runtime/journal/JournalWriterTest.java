@@ -82,8 +82,8 @@ class JournalWriterTest {
     }
 
     /**
-     * The required feature levels are stored together with any refusal, which bars this data directory from the
-     * cluster.
+     * A refusal bars this data directory from the cluster. The refusal is stored together with the feature levels that
+     * the directory requires.
      */
     @Test
     void raising_the_required_levels_does_not_erase_a_stored_refusal() throws Exception {
@@ -106,6 +106,7 @@ class JournalWriterTest {
         assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.RefusalKept(refused));
     }
 
+    /** A runtime record is a journal record that is not part of the consensus protocol. */
     @Test
     void a_durable_runtime_record_is_reported_once() throws StorageException {
         writer.noteNow(CONFIRMED, PROMISED);

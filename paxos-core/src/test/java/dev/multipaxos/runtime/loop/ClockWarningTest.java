@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests when a group on a host warns that the wall clock disagrees with log time. The host reads the clock for the
- * group only while the group is awake (not quiescent).
+ * Tests when a group on a host warns that the wall clock disagrees with log time (the time given by the batches'
+ * timestamps). The host reads the clock for the group only while the group is awake (not quiescent).
  */
 class ClockWarningTest {
 
@@ -116,7 +116,7 @@ class ClockWarningTest {
     }
 
     @Test
-    void a_clock_that_is_ahead_from_the_start_is_distrusted_and_warns_when_the_group_leads() {
+    void a_clock_that_is_already_ahead_at_startup_is_distrusted_and_causes_a_warning_on_the_leader() {
         error = HOUR;
         clock = start();
         followBusyLeader(10, 0);
@@ -137,7 +137,7 @@ class ClockWarningTest {
     }
 
     @Test
-    void a_clock_that_is_behind_warns_when_the_group_leads() {
+    void a_clock_that_is_behind_causes_a_warning_on_the_leader() {
         error = -HOUR;
         clock = start();
         followBusyLeader(2, 0);

@@ -109,8 +109,9 @@ class DriverTest {
     }
 
     /**
-     * Regression test for seed 3000446: when the records of two ballots became durable together, the request for the
-     * new ballot was sent before the request for the abandoned ballot.
+     * Regression test for seed 3000446: a node abandoned one ballot for a new one, and the records of both ballots
+     * became durable together. The request for the new ballot was then sent before the request for the abandoned
+     * ballot.
      */
     @Test
     void messages_that_waited_for_an_fsync_are_sent_before_later_messages() {

@@ -24,7 +24,8 @@ class LeaseClockTest {
     };
 
     /**
-     * The journal records no lease duration. That does not prove a first start, because the record may have been lost.
+     * The journal contains no lease duration. The node cannot conclude that this is its first start, because the record
+     * of the duration may have been lost.
      */
     @Test
     void a_node_waits_for_earlier_leases_even_at_its_first_start() {

@@ -317,8 +317,8 @@ class LogClockTest {
     }
 
     /**
-     * Another leader's timestamps are 30 s behind this node's clock. The node follows them only after it has seen no
-     * recent timestamp for five seconds.
+     * Another leader's timestamps are 30 s behind this node's clock. The node sets its log clock back to match them
+     * only after five seconds without an up-to-date timestamp.
      */
     @Test
     void old_timestamps_are_trusted_only_after_five_seconds_without_a_recent_one() {

@@ -9,6 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** Tests the mailbox, which is the event loop's input queue. */
 @Timeout(60)
 class MailboxTest {
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests the helper that runs a piece of code (a step) without letting the JIT compiler inline it. */
 class OutOfLineTest {
 
     @Test

@@ -13,8 +13,9 @@ class SessionRefreshTest {
     private final SessionRefresh sessionRefresh = new SessionRefresh(() -> 500, () -> {});
 
     /**
-     * A refresh batch holds one keep-alive per session. If the batch counts as complete, its timestamp may jump ahead
-     * by any amount. A session that was missing from such a batch would therefore expire.
+     * A refresh batch holds keep-alives, each of which keeps one session from expiring. The batch is complete if it
+     * covers every session, and its timestamp may then jump ahead by any amount. If a batch wrongly counted as
+     * complete, the missing sessions would expire.
      */
     @Test
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the library's replicated metadata: assigned node ids, and cursors. A cursor is a consumer's position in the
- * stream of executed commands, and retains the log from there on. Skipped commands are those that are in the log but
- * were not executed.
+ * stream of executed commands, and keeps the log after that position from being trimmed. Skipped commands are those
+ * that are in the log but were not executed.
  */
 class GroupMetadataTest {
     private final GroupMetadata metadata = new GroupMetadata();
@@ -55,6 +55,7 @@ class GroupMetadataTest {
         assertThat(metadata.encode().length()).isLessThan(900_000);
     }
 
+    /** A cursor stops retaining the log while it lags by more than its limit in bytes. */
     @Test
     void a_cursor_over_its_limit_keeps_the_log_again_after_it_catches_up() {
         execute(MetadataUpdate.Kind.OPEN_CURSOR, "index", 0, 1_000_000);

@@ -108,6 +108,7 @@ class FeatureLevelUpgradeTest {
         assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
     }
 
+    /** A request service is a state machine that handles requests outside the log. */
     @Test
     void request_services_are_enabled_once_the_leader_has_one_and_all_members_support_them() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);

@@ -21,6 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Tests the replicated table of client sessions, which makes a command execute at most once. The window is the range of
+ * sequence numbers that a session currently accepts.
+ */
 class SessionsTest {
 
     private static final int WINDOW = 64;
@@ -161,7 +165,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_session_with_a_command_in_the_batch_does_not_expire_in_it() {
+    void a_session_does_not_expire_in_a_batch_that_contains_one_of_its_commands() {
         batch(0);
         long used = sessions.open();
         long idle = sessions.open();

@@ -235,7 +235,7 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
     }
 
     @Test
-    void the_stream_format_is_unchanged_and_no_name_leaves_the_directory() throws IOException {
+    void the_stream_keeps_its_format_and_cannot_name_a_file_outside_the_directory() throws IOException {
         String golden = "5058435000000001000000010004%s0000000000000003"
                 + "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad" + "61626350584345";
         source.put("ab/c", new byte[] {'a', 'b', 'c'});

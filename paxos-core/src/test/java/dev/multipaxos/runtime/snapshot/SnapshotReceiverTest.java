@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which parts a snapshot receiver requests, from which member, and when. */
+/** Tests which parts a snapshot receiver requests, from which member (the provider), and when. */
 class SnapshotReceiverTest {
     private static final long SECOND = 1_000_000_000;
     private static final int PART = 1_000;
@@ -90,7 +90,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void the_provider_is_notified_immediately_and_then_periodically_during_the_restore() {
+    void the_provider_is_notified_when_the_fetch_completes_and_then_periodically_during_the_restore() {
         offer(1, id);
         part(1, 0, new byte[BYTES]);
         assertThat(host.toInstall).containsExactly(id);

@@ -37,7 +37,7 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_corrupt_snapshot_is_reported_as_gone_and_a_new_one_is_requested_until_it_exists() {
+    void the_sender_reports_a_corrupt_snapshot_as_gone_and_keeps_asking_its_node_for_a_new_one() {
         store.damaged = true;
         request(id, 15_000, PART);
         assertThat(host.controlMessages).containsExactly(new ControlMessage.SnapshotGone(TransferJob.named(id)));

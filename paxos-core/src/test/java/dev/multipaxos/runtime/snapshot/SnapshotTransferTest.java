@@ -314,8 +314,8 @@ class SnapshotTransferTest {
     }
 
     /**
-     * The receiver reads slots after the snapshot, but then asks for slot 9 again. That happens while a member fetches
-     * slots that its disk has lost.
+     * The receiver has fetched slots after the snapshot, but then asks again for slot 9, which the snapshot covers.
+     * Such a request occurs when a member fetches slots that its disk has lost.
      */
     @Test
     void a_deleted_snapshot_is_not_offered_again_to_its_earlier_receiver() {

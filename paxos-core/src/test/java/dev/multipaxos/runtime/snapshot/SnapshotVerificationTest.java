@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Tests that the log is kept while a snapshot is unverified, that is, not yet known to be restorable. A new snapshot
  * stays unverified until the journal has grown by a certain amount, which is called the verification period. The
- * snapshot is then promoted (marked as verified), and the log is trimmed. In these tests the period is 1,500 bytes, or
- * 5,500 bytes while it is in doubt whether the state machine can restore its snapshots.
+ * snapshot is then promoted (marked as verified), and the log is trimmed. In these tests the short period is 1,500
+ * bytes. The long period, 5,500 bytes, applies while it is in doubt whether the state machine can restore its
+ * snapshots.
  */
 class SnapshotVerificationTest {
 
@@ -155,8 +156,8 @@ class SnapshotVerificationTest {
 
     /**
      * Ends the verification of a partly read snapshot of slot 5, after the log has been trimmed up to slot 3. Returns
-     * the slot of the snapshot that is then in use. The previous snapshot, of slot 3, is intact only if its length
-     * {@code bytes} is the original ten.
+     * the slot of the snapshot that is then in use. {@code bytes} is the length of the previous snapshot, of slot 3.
+     * Any length other than ten makes that snapshot corrupt.
      */
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);

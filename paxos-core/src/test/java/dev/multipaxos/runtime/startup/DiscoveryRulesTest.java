@@ -52,7 +52,10 @@ class DiscoveryRulesTest {
                 "");
     }
 
-    /** The node takes the id of an initial member only if no earlier data directory with that id can have voted. */
+    /**
+     * The node starts as an initial member only if it is certain that no vote was cast under that member's id from an
+     * earlier data directory.
+     */
     @ParameterizedTest
     @CsvSource({
         "empty, empty, Bootstrap",
@@ -68,7 +71,7 @@ class DiscoveryRulesTest {
         "met votes leads, down, Join",
         "met votes leads, foreign, Join"
     })
-    void an_initial_members_id_is_taken_only_if_it_cannot_have_voted(String second, String third, String expected)
+    void an_initial_members_id_is_used_only_if_it_cannot_have_voted(String second, String third, String expected)
             throws WireException {
         DiscoveryRules.Decision decision = new DiscoveryRules(
                         1,

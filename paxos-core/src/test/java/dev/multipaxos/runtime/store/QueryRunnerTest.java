@@ -35,7 +35,10 @@ class QueryRunnerTest {
         }
     }
 
-    /** A view is an immutable image of the state, on which a query runs. Here the leader's lease has expired. */
+    /**
+     * A view is an immutable image of the state, on which a query runs. Here the view is opened after the leader's
+     * lease has expired, so the view could be stale.
+     */
     @Test
     void a_view_that_was_opened_without_the_lease_is_not_read() {
         holdsLease = false;

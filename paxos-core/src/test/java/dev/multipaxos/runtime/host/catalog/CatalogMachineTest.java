@@ -132,8 +132,8 @@ class CatalogMachineTest {
     }
 
     /**
-     * Format 1 did not store the wanted number of replicas. A small group grows only if it may be small because there
-     * were too few hosts.
+     * Format 1 did not store the wanted number of replicas. The upgrade assumes that a group with fewer than three
+     * replicas lacked hosts if the group was created on all initial hosts. Only such a group grows.
      */
     @Test
     void after_the_upgrade_a_small_group_grows_only_if_it_may_have_lacked_hosts() {
@@ -204,7 +204,7 @@ class CatalogMachineTest {
         assertThat(problems()).isEmpty();
     }
 
-    /** Cancelling the resize then restores the former number of replicas. */
+    /** Also checks that cancelling the resize restores the former number of replicas. */
     @Test
     void a_shrinking_group_keeps_its_reachable_and_preferred_hosts() {
         bootstrap("", "", "", "", "");
@@ -284,6 +284,7 @@ class CatalogMachineTest {
         assertThat(group("g").newest().member()).isNotEqualTo(first);
     }
 
+    /** A move from a host to the same host is a rebuild: it replaces the host's replica with an empty one. */
     @Test
     void a_cancellation_does_not_bring_back_a_replica_that_a_rebuild_has_deleted() {
         bootstrap("", "", "", "");
@@ -306,7 +307,10 @@ class CatalogMachineTest {
         assertThat(apply(new Move("g", 4, 3)).refusal()).contains("host 3 is retired");
     }
 
-    /** A moving group returns to the host that has its data, and a growing group keeps its former size. */
+    /**
+     * After the cancellation, a moving group returns to the host that has its data, and a growing group keeps its
+     * former size.
+     */
     @Test
     void retiring_a_host_cancels_the_changes_that_would_add_a_replica_to_it() {
         bootstrap("", "", "", "", "");
@@ -325,7 +329,7 @@ class CatalogMachineTest {
     // ---- zones
 
     @Test
-    void creating_spreading_and_retiring_keep_the_replicas_in_different_zones() {
+    void replicas_stay_in_different_zones_when_groups_are_created_or_spread_or_a_host_is_retired() {
         bootstrap("a", "a", "a", "b", "c");
         for (int i = 0; i < 12; i++) {
             create("g" + i);
@@ -353,7 +357,7 @@ class CatalogMachineTest {
     }
 
     @Test
-    void a_move_that_would_let_one_zone_stop_the_group_is_refused() {
+    void a_move_is_refused_if_the_loss_of_one_zone_could_then_stop_the_group() {
         bootstrap("a", "a", "b", "c");
         create("g");
 

@@ -90,7 +90,7 @@ class GroupWarningsTest implements TimeSource {
     }
 
     @Test
-    void a_lasting_problem_is_summarized_once_a_minute_and_closing_logs_the_rest() {
+    void a_lasting_problem_is_summarized_once_a_minute_and_again_on_close() {
         for (int i = 0; i < 200; i++) {
             as("a", () -> log.warn("no snapshot"));
             pass(1);
