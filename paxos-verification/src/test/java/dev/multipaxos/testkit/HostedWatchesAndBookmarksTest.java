@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests watches, bookmarks and bounded staleness while a host's group is quiescent (idle and silent), moves, restarts
- * or is removed. A watch reports changes of a query's result. A bookmark records the last slot that a caller has seen.
+ * Tests watches, bookmarks and reads with bounded staleness on the groups of hosts. The groups become quiescent (idle
+ * and silent), move, restart or are removed. A watch reports changes of a query's result. A bookmark records the last
+ * slot that a caller has seen.
  */
 @Timeout(120)
 class HostedWatchesAndBookmarksTest {
@@ -111,7 +112,8 @@ class HostedWatchesAndBookmarksTest {
         for (int to : List.of(other, home)) {
             long sum = alice.propose(1L, seen).join();
             CompletableFuture<Void> moved = hosts.counter(to, "alice").move(home + other - to, to);
-            do { // The destination runs an empty replica for part of this time.
+            // For part of the move, the destination host runs a replica that is still empty.
+            do {
                 assertThat(alice.read(Freshness.after(seen), 0L).join()).isEqualTo(sum);
                 CompletableFuture<Long> read =
                         hosts.counter(to, "alice").read(Freshness.after(seen), counter -> counter.sum);
@@ -205,7 +207,8 @@ class HostedWatchesAndBookmarksTest {
         hosts.get(1).create(COUNTER, "alice", 2).join().propose(100L, seen).join();
         assertThat(alice.read(Freshness.after(old), 0L).join()).isEqualTo(100);
 
-        // Host 3 has not learned of the removal, and its replica is beyond the slot of the new bookmark.
+        // Host 3 has not learned of the removal. Its replica of the removed group has already executed a higher slot
+        // than the slot in the new bookmark.
         hosts.stop(1, 2);
         start(3);
         try (HostClient late =

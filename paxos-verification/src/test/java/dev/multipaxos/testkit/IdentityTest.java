@@ -268,8 +268,8 @@ class IdentityTest {
     }
 
     /**
-     * An operator has copied the disks of members and started nodes on the copies. These nodes can reach a real member,
-     * and reject it because its data is older than that of its copy.
+     * An operator has copied the disks of members and started a clone of the cluster on the copies. The clone can reach
+     * the real member 3, and rejects that member because the clone's own node 3 has newer data.
      */
     @Test
     void a_member_rejected_by_a_copy_of_the_cluster_can_restart_after_forgetting_the_refusal() {

@@ -187,7 +187,10 @@ class InterruptFlagTest {
         }
     }
 
-    /** Reports its store as lost after a restart, so the node installs a snapshot if the journal is trimmed. */
+    /**
+     * Reports its store as lost after a restart. If the journal has been trimmed, the node must then install a
+     * snapshot.
+     */
     private final class StoredMachine extends Machine implements DurableStateMachine<Long, Long> {
         private long durable;
 

@@ -74,8 +74,8 @@ class JoiningOverTcpTest {
     }
 
     /**
-     * Every member is configured with the original addresses as its seeds (first contacts), although in the end no
-     * member listens on those addresses.
+     * Each member in turn moves to a new address. Its seeds (the addresses that it contacts first) are the original
+     * addresses, on which no member listens after the last move.
      */
     @Test
     void the_last_member_to_move_remembers_the_new_addresses_of_the_others() {

@@ -21,6 +21,10 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/**
+ * Tests {@code whileLeading}, which registers a callback (the <i>work</i>). A node calls the work once for each term in
+ * which that node leads.
+ */
 @Timeout(120)
 class LeaderWorkTest {
     private record Started(int node, LeaderTerm<Long, Long> term, long sum) {}
@@ -97,9 +101,9 @@ class LeaderWorkTest {
                 == id;
     }
 
-    /** The work is the callback that the application has registered with {@code whileLeading}. */
+    /** The registration is the object that {@code whileLeading} returns. */
     @Test
-    void a_term_ends_when_its_work_throws_or_its_registration_or_node_is_closed() {
+    void a_term_ends_when_the_work_throws_or_when_the_registration_or_the_node_is_closed() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Watch failing = cluster.node(1).whileLeading(term -> {
                 throw new IllegalStateException("a bug in the work");

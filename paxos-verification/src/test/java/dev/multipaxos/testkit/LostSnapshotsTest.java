@@ -115,8 +115,8 @@ class LostSnapshotsTest {
     }
 
     /**
-     * A node may have stored a received snapshot durably, but lost the journal records that it appended before it
-     * installed the snapshot.
+     * A snapshot can be ahead of the journal after a crash: the node has stored a received snapshot durably, but has
+     * lost the journal records that it had appended before installing that snapshot.
      */
     @Test
     void a_snapshot_ahead_of_the_journal_is_recorded_in_the_journal_only_at_the_first_start() throws IOException {
@@ -136,7 +136,8 @@ class LostSnapshotsTest {
         List<Long> installed = new CopyOnWriteArrayList<>();
         cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> store(cluster.disk(3), slot, content)));
         assertThat(cluster.counter(3).sum).isGreaterThanOrEqualTo(21);
-        // Wait for the trim. Otherwise the next run would trim the journal and record the snapshot again.
+        // Wait until the journal is trimmed. Otherwise the node would trim it after the next start, and would record
+        // the snapshot again.
         await(() -> cluster.disk(3).trimmedUpTo(1) == slot);
         assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
         assertThat(increment(cluster.node(3))).isEqualTo(22);

@@ -114,7 +114,7 @@ class MembersTest {
     }
 
     @Test
-    void an_impossible_or_cancelled_change_fails_and_the_error_explains_why() throws Exception {
+    void an_impossible_or_cancelled_change_fails_with_an_explanation() throws Exception {
         SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
@@ -181,8 +181,8 @@ class MembersTest {
         int good = 6 - leader - full;
         cluster.disk(full).pretend(new DiskSpace(DiskSpace.Level.FULL, 1_000));
         assertThat(get(noticed).isFull()).isTrue();
-        // The request comes from the member with the full disk, so the leader learns of that disk before it receives
-        // the request.
+        // The request comes from the member with the full disk, so the leader learns that the disk is full before the
+        // request arrives.
         MembershipChange change = cluster.node(full).members().remove(good);
         Cluster.await(() -> change.progress().why().contains("the disk of node " + full + " is nearly full"));
         assertThat(get(cluster.node(leader).propose(5L))).isEqualTo(5);

@@ -80,7 +80,7 @@ class NodeMeterTest {
         }
     }
 
-    /** The meter does see all executed commands and all fsyncs, whichever node the commands came from. */
+    /** Executions and fsyncs differ from requests: a meter sees them even for commands that were proposed elsewhere. */
     @Test
     void a_meter_sees_only_the_requests_made_on_its_own_node() {
         try (Cluster cluster = new Cluster(3).startAll()) {

@@ -57,7 +57,7 @@ class NodeShutdownTest {
     }
 
     @Test
-    void a_state_machine_that_throws_stops_the_node_and_the_error_states_the_slot_and_the_cause() {
+    void a_throwing_state_machine_stops_the_node_with_an_error_that_names_the_slot_and_the_cause() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             assertThatThrownBy(() -> node.propose(-1L).join())

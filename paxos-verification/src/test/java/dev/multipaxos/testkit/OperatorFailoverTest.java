@@ -213,8 +213,8 @@ class OperatorFailoverTest {
     }
 
     /**
-     * First one member is stuck, and then the member at the only configured address stops. The backup must also report
-     * when it stalls.
+     * First, one member is stuck. Then the only member whose address the backup was given stops. The backup must
+     * continue in both cases. Finally a second member stops, and the backup must report that it has stalled.
      */
     @Test
     void a_continuous_backup_fails_over_to_a_working_member() throws Exception {

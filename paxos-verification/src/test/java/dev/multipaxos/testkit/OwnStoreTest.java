@@ -154,7 +154,8 @@ class OwnStoreTest {
         PaxosNode<Long, Long> node = start(FileStorage.at(directory));
         CompletableFuture<Long> call = node.propose(1L);
         begun.await();
-        node.close(); // The wait in close() is bounded.
+        // close() waits only a limited time for apply, so it returns although apply is still running.
+        node.close();
         assertThat(call).isCompletedExceptionally();
         machine = none(); // The store is still empty.
         try {

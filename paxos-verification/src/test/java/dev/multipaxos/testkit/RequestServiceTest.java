@@ -391,7 +391,7 @@ class RequestServiceTest {
     }
 
     @Test
-    void a_cluster_with_a_witness_reaches_the_level() {
+    void a_cluster_with_a_witness_reaches_the_required_feature_level() {
         start(1, 3);
         start(2, 3);
         others.add(PaxosNode.witness()

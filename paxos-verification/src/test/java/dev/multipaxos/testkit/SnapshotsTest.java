@@ -246,8 +246,8 @@ class SnapshotsTest {
     }
 
     /**
-     * Returns the slot of the only command. The method waits, because the node's status may still lack that slot when
-     * the command returns.
+     * Returns the slot of the only command that the test has proposed. The method waits, because a call can complete
+     * before the node's status shows the slot as executed.
      */
     private static long executedSlot(PaxosNode<?, ?> node) {
         await(() -> node.status().log().executedSlot() > 0);

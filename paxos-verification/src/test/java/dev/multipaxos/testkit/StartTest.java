@@ -99,7 +99,10 @@ class StartTest {
 
     // ---- retries
 
-    /** The failed start has replayed the journal into the state machine, so that instance cannot be reused. */
+    /**
+     * Also checks that a retry needs a new state machine, because the failed start has already replayed the journal
+     * into the first one.
+     */
     @Test
     void an_occupied_port_fails_the_start_with_advice() throws Exception {
         serve(3);

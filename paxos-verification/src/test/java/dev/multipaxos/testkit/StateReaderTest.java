@@ -76,7 +76,7 @@ class StateReaderTest {
     }
 
     @Test
-    void a_reader_for_the_wrong_class_is_rejected_and_the_error_names_both_classes() {
+    void a_reader_for_the_wrong_class_is_rejected_with_an_error_that_names_both_classes() {
         try (var node = alone(new Replacing())) {
             assertThatThrownBy(() -> node.reader(String.class))
                     .isInstanceOf(IllegalArgumentException.class)

@@ -201,7 +201,7 @@ class VersionsTest {
         Cluster.await(() -> upgradeSender != 0);
         int leader = upgradeSender;
         MemoryStorage disk = requireNonNull(disks.get(leader));
-        // Earlier library versions can no longer open this disk.
+        // Wait until the leader has marked its disk so that earlier library versions cannot open it.
         Cluster.await(() -> !disk.required().equals(Bytes.EMPTY));
 
         nodes.values().forEach(PaxosNode::close);

@@ -64,7 +64,7 @@ class WatchTest {
     }
 
     @Test
-    void a_watch_whose_listener_throws_ends_and_the_node_keeps_running() {
+    void a_listener_that_throws_ends_its_watch_without_stopping_the_node() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             AtomicInteger notifications = new AtomicInteger();
             Watch unused = cluster.node(1).reader(Counter.class).watch(counter -> counter.sum, sum -> {

@@ -47,7 +47,8 @@ class WitnessHostTest {
                 HostClient client =
                         HostClient.builder().servers(witness.address()).start()) {
             hosts.createCounters(4);
-            // The witness needs both other hosts to finish its bootstrap. It has finished once it follows a leader.
+            // The witness can finish its bootstrap only while both other hosts are running. The bootstrap is finished
+            // once the witness follows a leader.
             Cluster.await(() -> witness.status().catalogLeader() != 0
                     && hosts.get(2).status().catalogLeader() != 0);
             hosts.stop(1);

@@ -129,7 +129,7 @@ class WitnessTest {
 
     @Test
     @SuppressWarnings("NullAway") // The only value of a witness's command type is null.
-    void operations_that_a_witness_does_not_support_fail_and_the_error_explains_why() throws Exception {
+    void operations_that_a_witness_does_not_support_fail_with_an_explanation() throws Exception {
         cluster.start(1);
         cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that nodes and clients notice when they have reached another cluster, or a node with an outdated view of their
- * own cluster.
+ * Checks that nodes and clients notice when they have reached the wrong cluster. They must also notice when they have
+ * reached a node of the right cluster whose information is outdated.
  */
 @Timeout(180)
 class WrongClusterTest {

@@ -270,7 +270,8 @@ final class RangeModel implements World {
             startHost(host);
         } else {
             maintenance.tick();
-            long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos; // Most events occur early.
+            // Most events occur early in a history, so the maintenance uses a different interval at first.
+            long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos;
             later(random.nextLong(nanos / 2, nanos), () -> tick(host, process, maintenance));
         }
     }
@@ -328,8 +329,8 @@ final class RangeModel implements World {
     }
 
     /**
-     * Simulates a request. If the request is lost, the call fails. However, a command that failed with an unknown
-     * outcome may still be executed much later.
+     * Simulates a request. If the request is lost, the call fails. If a command fails with an unknown outcome, the
+     * command is still executed, possibly much later.
      */
     private <T> CompletableFuture<T> exchange(boolean isCommand, boolean isSlow, Supplier<T> served) {
         CompletableFuture<T> call = new CompletableFuture<>();

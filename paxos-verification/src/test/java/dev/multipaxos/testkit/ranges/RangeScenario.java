@@ -140,6 +140,8 @@ public final class RangeScenario {
         if (!await(new RangeTestClient(this, customers.size() + 1).readAll())) {
             rangeHistoryChecker.fail("the final transaction did not commit, although it had no competitor", null);
         }
+        // Give the leader of each range time to report the range's clock to the directory (the group that maps keys to
+        // ranges). The new client below uses the highest reported value for its snapshot read.
         CompletableFuture<Void> reported = caller.groups().sleep(4 * world.maintenanceNanos());
         world.await("the hosts have reported the clocks", within, reported::isDone);
         await(new RangeTestClient(this, customers.size() + 2).useAllRanges().exceptionally(failure -> {

@@ -10,7 +10,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how followers react when the transport reports that a member's process has ended. */
+/**
+ * Tests how followers react when the transport reports that a member's process has exited. If that member was the
+ * leader, the follower with the lower id campaigns without waiting for the election timeout.
+ */
 class FastFailoverTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
@@ -51,6 +54,7 @@ class FastFailoverTest {
         assertThat(cluster.propose(second, 1, LONG)).isCompletedWithValue(2L);
     }
 
+    /** The other follower does not know of the exit yet, so it refuses the candidate's first pre-vote request. */
     @Test
     void a_candidate_that_notices_first_wins_when_it_repeats_its_request() throws Exception {
         cluster.kill(leader);

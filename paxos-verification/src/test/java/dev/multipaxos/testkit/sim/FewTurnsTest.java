@@ -42,7 +42,10 @@ class FewTurnsTest {
         assertThat(node.replica().slotOut()).isGreaterThan(node.replica().chosenUpTo());
     }
 
-    /** A session can have only a window of commands in flight, so later calls wait for the state machine's progress. */
+    /**
+     * A session can have only {@code SESSION_WINDOW} commands in flight. Later calls wait until earlier commands are
+     * executed, so the state machine's progress must wake the loop.
+     */
     @Test
     void more_calls_than_the_session_window_complete_without_a_tick() throws Exception {
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {

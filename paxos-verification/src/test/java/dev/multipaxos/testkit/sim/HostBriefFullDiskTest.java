@@ -44,8 +44,8 @@ class HostBriefFullDiskTest {
     }
 
     /**
-     * The group's last write finds the disk full. The group then becomes quiescent (idle), so no later write shows it
-     * that space is available again.
+     * The group's last write finds the disk full. The group then becomes quiescent (idle) and writes nothing more, so
+     * it cannot learn from a successful write that space is available again.
      */
     @Test
     void a_group_that_became_quiescent_during_a_brief_lack_of_space_accepts_values_again() {

@@ -136,7 +136,8 @@ class HostPlacementSearchTest {
             world.all().forEach(SteppedHost::heal);
             world.all().forEach(SteppedHost::start);
             world.await("all changes end", SteppedHosts.TIMEOUT, this::isSettled);
-            world.pass(world.elections(4)); // A repair may follow.
+            // The catalog (the metadata group) may now repair poorly placed groups by choosing better hosts for them.
+            world.pass(world.elections(4));
             world.await("all repairs end", SteppedHosts.TIMEOUT, this::isSettled);
             long fullHosts = world.catalog().hosts().stream()
                     .filter(host -> !host.retired() && !host.isWitness())

@@ -237,7 +237,10 @@ class HostPlacementTest {
         assertThat(names).allMatch(name -> entry(name).moves() == 0);
     }
 
-    /** The only other full host, which had executed those commands, is lost. */
+    /**
+     * Host 2 misses some commands. Then host 1, the only other full host, is lost for good, so only the witness still
+     * has those commands.
+     */
     @Test
     void a_full_host_fetches_missed_commands_from_a_witness() {
         world.witnesses.add(3);

@@ -62,7 +62,7 @@ class HostSlotPathTest {
         return load;
     }
 
-    /** Lets the leader's host run for only a part of each tick, so that a test needs fewer slots. */
+    /** Lets the leader's host run for only a part of each tick, so that the test has fewer slots to simulate. */
     private void slowDown() {
         if (isSlow && world.host(1).isUp()) {
             Duration pause = world.timing.tick().multipliedBy(3).dividedBy(5);

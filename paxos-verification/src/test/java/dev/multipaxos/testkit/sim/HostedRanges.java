@@ -51,8 +51,8 @@ final class HostedRanges implements World {
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
     /**
-     * A policy under which ranges split during a history because of their size. Ranges that were split without an
-     * explicit request are merged again.
+     * A policy with a size limit so low that ranges split automatically during a history. The policy later merges those
+     * ranges again, but does not undo a split that was explicitly requested.
      */
     private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
 

@@ -161,7 +161,7 @@ class ReconnectsTest {
         cluster.loses = frame -> isTransferRequest(frame) && ++requests[0] > 0;
         cluster.priorities = id -> 1;
         cluster.restart(preferred, new SteppedCluster.Sum(), 0);
-        // The wait between requests starts at eight election timeouts of four seconds, and grows to 16 times that.
+        // The wait between requests starts at 32 s (eight election timeouts of 4 s each), and grows to 16 times that.
         int longestSeconds = 16 * 8 * 4;
 
         cluster.pass(ofSeconds(longestSeconds));

@@ -200,6 +200,7 @@ class SessionOutageTest {
         assertThat(holder(leader()).ended).containsExactly(sessions[dead]);
     }
 
+    /** After an outage, the leader uses a slot to renew the sessions. A leadership transfer is not an outage. */
     @Test
     void an_ordinary_change_of_leader_needs_no_extra_slot() throws Exception {
         long before = cluster.member(leader()).node.replica().chosenUpTo();

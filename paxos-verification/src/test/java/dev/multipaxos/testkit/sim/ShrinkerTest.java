@@ -61,7 +61,10 @@ class ShrinkerTest {
         assertThat(smallest.event()).isEqualTo(100);
     }
 
-    /** Healing is the end of fault injection. A violation after that point is shrunk by ending the faults sooner. */
+    /**
+     * Healing is the point in a run at which fault injection ends. If a violation occurs after that point, the shrinker
+     * shortens the run by healing sooner.
+     */
     @Test
     void a_violation_after_healing_is_shrunk_by_reducing_the_events_before_healing() {
         Function<Reproduction, @Nullable Violation> stuck =
