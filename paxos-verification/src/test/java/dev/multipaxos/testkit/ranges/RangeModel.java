@@ -270,7 +270,7 @@ final class RangeModel implements World {
             startHost(host);
         } else {
             maintenance.tick();
-            // Most events occur early in a history, so the maintenance uses a different interval at first.
+            // Most events occur early in a history, so the maintenance may run more often at first.
             long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos;
             later(random.nextLong(nanos / 2, nanos), () -> tick(host, process, maintenance));
         }
