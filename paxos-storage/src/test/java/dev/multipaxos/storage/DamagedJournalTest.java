@@ -91,7 +91,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void a_stale_manifest_is_detected_even_if_corruption_hides_the_later_run() throws Exception {
+    void a_manifest_from_an_earlier_run_is_detected_even_if_a_corrupt_header_hides_the_later_run() throws Exception {
         write(1, 1);
         storage.idle();
         byte[] old = disk.bytes(Manifest.FILE).clone();

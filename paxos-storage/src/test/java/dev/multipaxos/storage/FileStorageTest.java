@@ -451,7 +451,7 @@ class FileStorageTest {
     }
 
     @Test
-    void startup_fails_if_a_visitor_rejects_a_record_and_the_error_states_the_record_location() throws Exception {
+    void a_record_that_the_visitor_rejects_fails_the_start_with_the_location_of_the_record() throws Exception {
         MemoryDisk disk = Fixture.written(List.of(List.of(Stored.of(1, 1, 10))));
         try (FileStorage storage = on(disk)) {
             storage.open(NODE, FOUNDING);

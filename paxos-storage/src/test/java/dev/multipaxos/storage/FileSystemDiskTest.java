@@ -45,7 +45,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void a_file_its_directory_and_the_parent_of_a_new_directory_are_fsynced() throws IOException {
+    void fsync_is_called_for_a_file_for_its_directory_and_for_the_parent_of_a_new_directory() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         try (DiskFile file = disk.create("file")) {
             assertFsyncs(() -> file.force(false));

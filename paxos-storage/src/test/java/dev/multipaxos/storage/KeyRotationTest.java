@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how the storage reports its key usage, how it rewrites files that do not use the current key, and how it
- * refuses unencrypted files.
+ * Tests how the storage reports which encryption keys it uses, how it rewrites files that do not use the current key,
+ * and how it refuses unencrypted files.
  */
 class KeyRotationTest {
     private static final byte[] STATE = Snapshots.content(1, 70_000);
@@ -67,7 +67,10 @@ class KeyRotationTest {
         }
     }
 
-    /** At startup, recovery copies the last records to a new segment, and they stay unencrypted there. */
+    /**
+     * At startup, recovery copies the last records to a new segment, and they stay unencrypted there. A storage that
+     * requires encryption must refuse that segment.
+     */
     @Test
     void plaintext_copied_into_an_encrypted_segment_at_startup_is_reported_and_refused() throws Exception {
         try (FileStorage storage = started(Fixture.on(disk))) {

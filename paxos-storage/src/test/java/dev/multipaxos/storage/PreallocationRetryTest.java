@@ -12,7 +12,7 @@ class PreallocationRetryTest extends SmallSegments {
         return super.fresh().withSpaceWatermarks(2, 1);
     }
 
-    /** Each call to {@code idle} is one check. */
+    /** Each call to {@code idle} checks once whether the failed preallocation should be retried. */
     @Test
     void a_failed_preallocation_is_still_retried_every_sixteenth_check_after_hundreds_of_failures() throws Exception {
         write(1, 2);

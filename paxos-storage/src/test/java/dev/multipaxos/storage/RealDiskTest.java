@@ -175,7 +175,7 @@ class RealDiskTest {
     }
 
     @Test
-    void a_refusal_does_not_drop_a_lock_that_this_process_holds_elsewhere() throws Exception {
+    void a_refused_open_does_not_release_a_lock_that_other_code_in_this_process_holds() throws Exception {
         try (var channel = FileChannel.open(temp.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 var lock = channel.lock()) { // takes the lock as code in another class loader would
             assertThat(lock.isValid()).isTrue();

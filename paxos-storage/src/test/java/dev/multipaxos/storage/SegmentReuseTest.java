@@ -189,9 +189,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed.
-     * They write the same bytes to a sector again, and {@link MemoryDisk} skips an unchanged sector, so the data never
-     * reaches the disk.
+     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed. In
+     * such a file, a new record writes the same bytes to a sector as the failed write did. {@link MemoryDisk} then
+     * skips the sector as unchanged, so the new record never reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];

@@ -115,7 +115,7 @@ class SmallVolumeTest {
     }
 
     @Test
-    void a_volume_that_is_too_small_is_refused_and_the_error_states_the_required_size_and_the_setting() {
+    void a_volume_that_is_too_small_is_refused_with_the_required_size_and_the_setting_to_change() {
         try (FileStorage storage = storage(300_000)) {
             assertThatThrownBy(() -> start(storage))
                     .isInstanceOf(StorageException.class)

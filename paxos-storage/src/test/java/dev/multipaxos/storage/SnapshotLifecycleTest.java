@@ -144,7 +144,8 @@ class SnapshotLifecycleTest {
     }
 
     /**
-     * Starting a new snapshot deletes the unverified one to free space, so a verified one must remain as the fallback.
+     * Starting a new snapshot deletes the unverified snapshot to free space. That is safe only if a verified snapshot
+     * remains as the fallback.
      */
     @Test
     void a_new_snapshot_replaces_an_unverified_snapshot_only_if_a_verified_snapshot_is_known_to_be_intact()
@@ -171,8 +172,9 @@ class SnapshotLifecycleTest {
     }
 
     /**
-     * The file has no empty last chunk. Reading it completely must still prove it intact, so that the older snapshot is
-     * deleted. The sizes are from "Snapshot file" in docs/internals/storage.md.
+     * The newer snapshot ends at a chunk boundary, and no empty chunk marks its end. The store must still notice when
+     * that snapshot has been read completely, and must then delete the older snapshot. The expected file sizes are from
+     * "Snapshot file" in docs/internals/storage.md.
      */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})

@@ -54,8 +54,9 @@ class TrimGroupsTest extends SmallSegments {
         assertThat(slots(1)).containsExactly(4L, 5L, 6L, 7L);
     }
 
+    /** A group that was only trimmed keeps its trim point, even if none of its records remain. */
     @Test
-    void only_a_removed_group_is_forgotten_and_only_after_its_last_record_is_deleted() throws Exception {
+    void the_trim_point_of_a_removed_group_is_forgotten_after_its_last_record_is_deleted() throws Exception {
         write(1, 1);
         write(2, 1);
         write(3, 3);
@@ -68,8 +69,9 @@ class TrimGroupsTest extends SmallSegments {
         assertThat(storage.trimmedUpTo(2)).isEqualTo(2);
     }
 
+    /** A trim can ask to retain a number of bytes at the end of the journal, even if they are obsolete. */
     @Test
-    void the_keep_bytes_of_a_multi_group_trim_apply_exactly_and_override_earlier_values() throws Exception {
+    void a_multi_group_trim_retains_exactly_the_requested_bytes_and_overrides_earlier_requests() throws Exception {
         write(1, 5);
         long behindTheFirst = storage.durablePosition() - start(1);
         storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);

@@ -92,11 +92,11 @@ class TrimTest extends SmallSegments {
     }
 
     /**
-     * Restores an old manifest that omits a newer segment, and then puts the current manifest into an old directory.
+     * Mixes the files of two points in time. First, the current directory gets an old manifest, which omits a newer
+     * segment. Then an old copy of the directory gets the current manifest, which lists a segment that the copy lacks.
      */
     @Test
-    void an_unlisted_segment_is_deleted_if_it_is_older_than_the_manifest_and_fails_the_start_if_it_is_newer()
-            throws Exception {
+    void a_manifest_that_is_older_or_newer_than_the_segments_fails_the_start() throws Exception {
         write(1, 5);
         trim(1, 2); // one segment
         runBackgroundTasks();

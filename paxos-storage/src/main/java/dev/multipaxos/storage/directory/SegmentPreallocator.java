@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Preallocates the next segment at its full size, so that an fsync need not update the file size. A preallocated
  * segment is called a spare. If the file of a trimmed segment is available, that file is recycled as a spare. Otherwise
- * a new file is filled with zeros. Spares are prepared in the background, and the storage thread takes them. This class
- * also extends the {@link DiskReserve}, a file that holds space for use on a full disk, to its full size. If a spare or
- * the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
+ * a new file is filled with zeros. Spares are prepared in the background, and the storage thread takes them. The {@link
+ * DiskReserve} is a file that holds space for use on a full disk. This class also grows that file to its full size. If
+ * a spare or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
  */
 public final class SegmentPreallocator {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
@@ -126,8 +126,8 @@ public final class SegmentPreallocator {
 
     /**
      * Retries a failed preallocation if free space has increased. If free space has not increased, the preallocation is
-     * still retried periodically, because the free space that the file system reports does not reflect every limit.
-     * Called about once a second.
+     * still retried periodically, because the free space that the file system reports does not reflect every limit,
+     * such as a quota. Called about once a second.
      */
     public void retry() {
         deleteSurplus();

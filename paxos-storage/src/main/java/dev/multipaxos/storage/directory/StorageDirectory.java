@@ -105,8 +105,8 @@ public final class StorageDirectory {
 
     /**
      * {@return the size of a segment that is created during startup} Startup waits until this segment is filled with
-     * zeros, so the segment is small. If free space is scarce, the segment has the normal size instead, so that other
-     * programs cannot take the space.
+     * zeros, so the segment is small. If free space is scarce, the segment has the normal size instead, which claims
+     * the space before other programs can take it.
      */
     int startupSegmentBytes() throws IOException {
         return segmentBytes > STARTUP_SEGMENT_BYTES && disk.usableBytes() / SpaceGauge.WARN_SEGMENTS >= segmentBytes
@@ -140,9 +140,9 @@ public final class StorageDirectory {
                 .toList();
         new KeyCheck(disk, keyring).run(journal, names, found.cluster());
         if (trimUnfinished || !names.containsAll(listed.names())) {
-            // The previous process may have stopped before its last manifest was durable. Segments are deleted or
-            // renamed below, so if a power loss then restored the older manifest, that manifest would no longer match
-            // the files.
+            // Make the manifest durable, because the previous process may have stopped before doing so. The code below
+            // deletes and renames segments. If a power loss then restored the older manifest, that manifest would no
+            // longer match the files.
             disk.syncDirectory();
         }
         finishCopies(names, listed);
@@ -183,7 +183,7 @@ public final class StorageDirectory {
                 Long.toHexString(IdentityFile.cluster(foundingRecord)));
     }
 
-    /** Durably records the requirements that a process must meet to open the directory. */
+    /** Durably records the requirements for opening the directory, such as a minimum version of the library. */
     public void require(Bytes few) throws IOException {
         IdentityFile before = owner();
         IdentityFile next = new IdentityFile(

@@ -12,7 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file with direct I/O. Whole file system blocks are always read from disk, regardless of the requested range.
+ * Reads a file with direct I/O. Each read fetches complete blocks of the file system from disk, even if the requested
+ * range covers only part of a block.
  */
 final class DirectFile implements DiskFile {
     private static final int BYTES = 1024 * 1024;

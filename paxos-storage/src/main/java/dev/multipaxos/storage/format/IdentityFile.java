@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *     seeded with a hash of this configuration
  * @param replacedFounding the bootstrap configuration that replaced {@code formattedWith}; null if the configuration
  *     never changed
- * @param required the requirements for opening the directory, as bytes that the storage does not interpret; empty if
- *     there are none
+ * @param required the requirements for opening the directory (such as a minimum library version), as bytes that the
+ *     storage does not interpret; empty if there are none
  */
 public record IdentityFile(
         int node,

@@ -15,7 +15,7 @@ package dev.multipaxos.storage.format;
  */
 public final class RecordLayout {
 
-    /** The maximum combined size of a record's head and body. */
+    /** The maximum combined size of the two parts, head and body, that the caller passes to {@code append}. */
     public static final int RECORD_BYTES_MAX = 512 * 1024 * 1024;
 
     public static final byte FORMAT_VERSION = 1;

@@ -38,7 +38,8 @@ public final class SegmentScan {
     }
 
     /**
-     * Rethrows an earlier read error. The other methods treat unreadable data as zeros.
+     * Rethrows an earlier read error, if there was one. The other methods hide such errors and treat unreadable data as
+     * zeros.
      *
      * @param from the offset before which errors are ignored
      */

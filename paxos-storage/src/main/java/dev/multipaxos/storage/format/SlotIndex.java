@@ -19,13 +19,13 @@ public final class SlotIndex {
     static final int BLOCK_BYTES = 64 * 1024;
 
     private final List<Segment> segments = new ArrayList<>();
-    // The count of dropped segments, and thus the number of the first remaining one.
+    // How many segments have been dropped. Segments are numbered from 0, so the first remaining one has this number.
     private int segmentsGone;
     private final Map<Integer, GroupIndex> groups = new HashMap<>();
 
     // One entry per block.
     private int blocks;
-    // The count of dropped blocks, and thus the number of the first remaining one.
+    // How many blocks have been dropped. Blocks are numbered from 0, so the first remaining one has this number.
     private int blocksGone;
     private int[] segment = new int[64];
     private int[] start = new int[64];

@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields in a snapshot's file name. The file's header repeats them, except for the kind, which can change.
+ * The fields in a snapshot's file name. The file's header repeats them, except for the kind (the verification state),
+ * which can change.
  *
  * @param group the group id
  * @param slot the last slot that the snapshot covers
@@ -27,9 +28,9 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
          * it.
          */
         ON_TRIAL(".trial"),
-        /** A state machine did not read the whole snapshot when restoring from it. */
+        /** The snapshot was discarded, because a state machine left part of it unread when restoring from it. */
         DISMISSED(".dismissed"),
-        /** No state machine could be restored from the snapshot. */
+        /** The snapshot was discarded, because restoring a state machine from it failed. */
         FAILED(".failed");
 
         private final String suffix;

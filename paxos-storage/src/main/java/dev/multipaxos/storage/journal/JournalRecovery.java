@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
  * header. If both headers are lost, this node's promises are unknown, and the node stops.
  *
  * <p>The last segment is read with direct I/O, because after a failed fsync the page cache may show data that is not on
- * disk. The data above the highest mark is at most one batch. This data is copied to a new segment before recovery
- * relies on it. If the last segment is corrupt, it is sealed immediately, which means that writing continues in a new
- * segment. This is necessary because only sealed segments can be trimmed. The last segment is also sealed if it was
- * encrypted before the restart, because its key must not be used again ({@link Keyring}).
+ * disk. At most one batch lies above the highest mark. That batch is copied to a new segment before recovery relies on
+ * it. If the last segment is corrupt, it is sealed immediately, which means that writing continues in a new segment.
+ * This is necessary because only sealed segments can be trimmed. The last segment is also sealed if it was encrypted
+ * before the restart, because its key must not be used again ({@link Keyring}).
  */
 public final class JournalRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
@@ -393,8 +393,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Returns whether the page cache, like the disk, shows no data after the end of the records. Data that is only in
-     * the cache would be the remains of a failed write.
+     * Returns whether the page cache shows no data after the end of the records, where the disk showed none. Data that
+     * is only in the cache would be the remains of a failed write.
      */
     private boolean isUnused(Segment segment, long end, long limit) throws IOException {
         try (DiskFile cached = disk.open(segment.name, false)) {

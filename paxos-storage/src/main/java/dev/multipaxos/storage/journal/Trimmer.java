@@ -35,7 +35,7 @@ public final class Trimmer {
     private final SlotIndex index;
     private final BackgroundDeleter backgroundDeleter;
     private final SegmentPreallocator segmentPreallocator;
-    // For each group: how many bytes at the end of the journal it last asked to keep, even if they are obsolete.
+    // Each group's latest request to keep a number of bytes at the end of the journal, even if they are obsolete.
     private final Map<Integer, Long> keepBytes = new HashMap<>();
 
     public Trimmer(

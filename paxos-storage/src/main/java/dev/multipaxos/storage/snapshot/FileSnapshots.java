@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots in the directory of a {@link FileStorage}, one per file. A file has a temporary name until all of it is
- * durable. An older snapshot is deleted only when two conditions hold: the final name of the newer snapshot is durable,
- * and the newer snapshot has been either written or read completely since the storage was opened. Until then, the older
- * snapshot is the fallback in case the newer snapshot turns out to be corrupt.
+ * durable. An older snapshot is deleted only when the newer snapshot meets two conditions: its final name is durable,
+ * and all of its content has been written or read since the storage was opened. Until then, the older snapshot is the
+ * fallback in case the newer snapshot turns out to be corrupt.
  *
  * <p>A snapshot that is known to be corrupt is never returned as the latest, and is deleted when the next snapshot is
  * committed. An unreadable snapshot is not returned as the latest until it can be read again. A snapshot from another
- * cluster or a later version is never deleted.
+ * cluster or from a later library version is never deleted.
  *
  * <p>The file name records the state of a snapshot. A snapshot is unverified (on trial) until a state machine has been
  * restored from it. The snapshot is then promoted, which means that it replaces the journal up to its slot. If the

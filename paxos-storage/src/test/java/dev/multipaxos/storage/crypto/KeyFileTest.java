@@ -98,7 +98,7 @@ class KeyFileTest {
     }
 
     @Test
-    void a_last_line_of_plain_disables_encryption_for_new_files() throws Exception {
+    void the_word_plain_on_the_last_line_disables_encryption_for_new_files() throws Exception {
         write("2025 " + OLD_TEXT, "Plain");
         assertThat(keys.current()).isNull();
         assertThat(key("2025")).isEqualTo(OLD);

@@ -466,7 +466,8 @@ class CrashEnumerationTest {
      * @param groups the highest group that the trim in progress may already have reached
      * @param restatedNow the number of records that had been appended before the trim in progress began
      * @param swept the number of records that had been appended before a compaction began; 0 if there was no
-     *     compaction. In a compaction, {@code upToAtLeast} and {@code upToAtMost} apply only to group 3
+     *     compaction. A compaction removes group 1, copies the records of group 2 and trims group 3, so {@code
+     *     upToAtLeast} and {@code upToAtMost} then apply only to group 3
      */
     private record Trimmed(
             long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow, int swept) {
@@ -582,7 +583,7 @@ class CrashEnumerationTest {
                     .toList();
         }
 
-        /** Removes group 1 and its snapshot, copies group 2, and trims group 3. */
+        /** Removes group 1 and its snapshot, appends copies of group 2's records, and trims group 3. */
         void sweep(long upTo) throws StorageException {
             int from = last.appended().size();
             long position = storage.durablePosition();

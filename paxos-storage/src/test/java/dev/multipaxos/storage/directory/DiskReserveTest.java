@@ -46,8 +46,9 @@ class DiskReserveTest {
         assertThat(diskReserve.isWhole()).isFalse();
     }
 
+    /** After a failed attempt to create the reserve, {@code ensureMinimum} backs off: its next calls do nothing. */
     @Test
-    void a_successful_write_ends_the_back_off_of_an_earlier_failure() throws IOException {
+    void creating_the_reserve_ends_the_back_off_that_an_earlier_failure_started() throws IOException {
         disk.writesFailFrom = disk.writes;
         disk.writesFailTo = Integer.MAX_VALUE;
         diskReserve.ensureMinimum();

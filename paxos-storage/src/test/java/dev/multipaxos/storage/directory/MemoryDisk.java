@@ -36,7 +36,8 @@ public final class MemoryDisk implements Disk {
     private static final class Content {
         byte[] now = new byte[0];
         byte[] forced = new byte[0];
-        // The content at a failed fsync. As on Linux, its pages count as written, so later fsyncs skip them.
+        // The file's content at the time of a failed fsync. As on Linux, these pages count as written, so later fsyncs
+        // skip them.
         byte @Nullable [] clean;
     }
 

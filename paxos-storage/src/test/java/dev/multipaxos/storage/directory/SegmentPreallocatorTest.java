@@ -147,7 +147,7 @@ class SegmentPreallocatorTest extends SmallSegments {
         assertThat(disk.openFiles).isZero();
     }
 
-    /** Each call to {@code idle} is one check. */
+    /** Each call to {@code idle} checks once whether the failed preallocation should be retried. */
     @Test
     void a_rejected_preallocation_is_retried_at_the_sixteenth_check_and_the_disk_is_full_until_then() throws Exception {
         write(1, 2);

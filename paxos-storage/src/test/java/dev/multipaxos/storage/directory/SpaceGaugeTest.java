@@ -39,7 +39,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void the_reason_for_a_full_disk_is_low_free_space_or_else_a_failed_preallocation() throws IOException {
+    void the_full_disk_message_mentions_a_failed_preallocation_only_if_enough_space_is_free() throws IOException {
         disk.capacity = 4 * SEGMENT_BYTES;
         gauge.setSegmentBytes(SEGMENT_BYTES, false);
         gauge.segmentMade(false);

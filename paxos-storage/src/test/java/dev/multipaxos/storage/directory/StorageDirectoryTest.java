@@ -117,7 +117,10 @@ class StorageDirectoryTest {
         }
     }
 
-    /** The two copies in a file differ if the write of one copy is lost and the disk keeps the old data there. */
+    /**
+     * A metadata file holds two copies of its content. They differ if the write of one copy is lost and the disk keeps
+     * the old data there.
+     */
     @Test
     void two_intact_copies_that_differ_fail_the_start_whichever_is_older() throws Exception {
         for (int older : new int[] {0, 4096}) {

@@ -143,8 +143,7 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void a_flipped_bit_in_data_marked_as_durable_is_reported_as_corruption_and_the_error_states_the_location()
-            throws Exception {
+    void a_flipped_bit_in_data_marked_as_durable_is_reported_as_corruption_with_its_location() throws Exception {
         int[] last = lastBatch();
         MemoryDisk marked = Fixture.written(BATCHES);
         String first = marked.journals().get(0);
@@ -374,9 +373,9 @@ class RecoveryTest {
         }
     }
 
+    /** The batch header identifies the lost slots. */
     @Test
-    void the_rest_of_a_batch_is_lost_after_a_corrupt_record_and_the_header_identifies_the_lost_slots()
-            throws Exception {
+    void a_corrupt_record_causes_the_rest_of_its_batch_to_be_reported_as_lost() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         int second = borders(BATCHES).get(1);
         only(disk)[second + (int) RecordLayout.headerLength(3) + 50] ^= 1; // in the first of its two records

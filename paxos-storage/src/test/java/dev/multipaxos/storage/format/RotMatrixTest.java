@@ -677,7 +677,7 @@ class RotMatrixTest {
         }
     }
 
-    /** The only sign that the manifest is stale is that the journal has a higher boot count (number of starts). */
+    /** The manifest is stale. The only sign of that is the higher boot count (number of starts) in the journal. */
     @Test
     void a_stale_manifest_that_lists_the_current_segments_does_not_restore_an_old_boot_count() throws Exception {
         Directory directory = new Directory(null);

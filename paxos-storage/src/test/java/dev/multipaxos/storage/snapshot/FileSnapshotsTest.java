@@ -113,12 +113,11 @@ class FileSnapshotsTest {
     }
 
     /**
-     * After a restart, the older snapshot is kept until the newer one has been read completely and is known to be
-     * intact.
+     * An open reader keeps the older snapshot from being deleted. After a restart, the older snapshot is instead kept
+     * until the newer one has been read completely and is known to be intact.
      */
     @Test
-    void a_replaced_snapshot_is_deleted_when_its_reader_closes_or_when_the_newer_snapshot_is_read_after_a_restart()
-            throws Exception {
+    void a_replaced_snapshot_is_deleted_once_it_is_no_longer_needed() throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = Objects.requireNonNull(storage.snapshots().open(old));
         commit(storage, 1, 5, content(5, 100));
