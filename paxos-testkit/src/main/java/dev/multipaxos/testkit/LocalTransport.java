@@ -54,8 +54,8 @@ final class LocalTransport implements Transport {
     private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the send targets, by peer id
     // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
-    // Maps a peer's id to the number under which its transport is registered in the network. The two may differ for a
-    // node that was started with cluster(…).
+    // Maps a peer's id to the number under which its transport is registered in the network. The two may differ if the
+    // peer was started with the builder's cluster(…) method, which takes no node id.
     private final Map<Integer, Integer> numbers = new ConcurrentHashMap<>();
     private volatile int id;
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();

@@ -212,8 +212,9 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns part of the bit set of required operations that are in the order. The part starts at the first word that
-     * is not full and ends at the last word that is not empty. Nearly all operations lie outside this range.
+     * Returns a slice of the bit set that marks which required operations are in the order. The slice omits the leading
+     * words in which every bit is set, and the trailing words in which no bit is set. These omitted words cover nearly
+     * all operations.
      */
     long[] mustTaken() {
         int from = Math.min(fullWords(), mustTaken.length);

@@ -15,12 +15,13 @@ import org.jspecify.annotations.Nullable;
  * either that the operation was executed before it returned or that it was never executed. Excusing an operation can
  * only permit more orders, so it cannot create a violation.
  *
- * <p>If allowing both cases makes the search too expensive, the search assumes that the excused operations were
+ * <p>If trying both assumptions makes the search too expensive, the search assumes that the excused operations were
  * executed, and ignores only their results. This fallback is cheaper for long histories, but more expensive for short
  * histories with many clients.
  *
- * <p>The operations that are not excused have results that no order explains. An operation is never simply removed from
- * the history, because its effect may be needed to explain the result of another operation.
+ * <p>The counterexample consists of the operations that are not excused: no order explains their results. An operation
+ * is never simply removed from the history, because its effect may be needed to explain the result of another
+ * operation.
  */
 final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Object> {
 
@@ -35,7 +36,8 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private final Specification<S, C, R> specification;
     private final Object partition;
     private List<Operation<C, R>> blamed;
-    // The operations that were invoked before the last operation in `blamed` (those not excused) returned.
+    // `blamed` holds the operations that are not excused. This list holds every operation that was invoked before the
+    // last of those returned.
     private final List<Operation<C, R>> all;
     private final long end;
     private long stepsLeft;

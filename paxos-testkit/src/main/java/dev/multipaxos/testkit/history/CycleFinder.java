@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the most severe kind of cycle in a graph, and describes the shortest cycle of that kind. The search has a step
- * limit, but the limit never prevents this class from determining whether a cycle exists.
+ * limit, but this class always determines whether a cycle exists, even if the limit is reached.
  */
 final class CycleFinder {
 

@@ -160,8 +160,9 @@ final class IndexedHistory {
     }
 
     /**
-     * Returns whether a write of unknown outcome may have deleted its key unnoticed. That is the case if it is a
-     * deletion, is its transaction's last write to the key, and no read shows that the transaction took effect.
+     * Returns whether a write of unknown outcome may have deleted its key unnoticed. Three conditions must hold: the
+     * write is a deletion, it is its transaction's last write to the key, and no read shows that the transaction took
+     * effect.
      */
     boolean mayHaveDeleted(Written unknown) {
         return unknown.value == null && unknown.isLast && !counts[unknown.by];

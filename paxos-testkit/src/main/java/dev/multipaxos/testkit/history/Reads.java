@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the commands that appear to be reads. A command appears to be a read if a {@link Search} has never seen it
- * change a state. If a read's recorded result matches the current state, the search can place the read in the order
- * immediately and need not try alternatives. The search takes this shortcut without proof that the command is a read.
- * If the search finds no order, it must therefore verify that these commands leave every visited state unchanged.
+ * change a state. The search builds an order of the operations. If a read's recorded result matches the current state,
+ * the search can add the read to that order immediately and need not try alternatives. The search takes this shortcut
+ * without proof that the command is a read. If the search finds no order, it must therefore verify that these commands
+ * leave every visited state unchanged.
  */
 final class Reads<C> {
 

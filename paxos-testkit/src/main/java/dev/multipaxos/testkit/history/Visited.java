@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  * The configurations that a {@link Search} has visited. A configuration consists of the set of operations that are in
  * the order so far, and the state that they produce. The search skips a configuration that it has visited before,
  * because a second visit cannot find a new order. An <i>optional</i> operation is one that the order may leave out. The
- * search also skips a configuration that equals a visited one, except that it has used additional optional operations.
+ * search also skips a configuration that differs from a visited one only by having used additional optional operations.
  * Every continuation of such a configuration was already possible in the earlier visit. Without this second rule, the
  * search would explore each choice of optional writes separately.
  */
 final class Visited<S extends @Nullable Object> {
 
     /**
-     * A new set of optional operations is compared with at most this many stored sets. More comparisons cost
-     * more time than they save.
+     * A new set of optional operations is compared with at most this many stored sets. Further comparisons would take
+     * longer than the searching that they avoid.
      */
     private static final int COMPARED_MAX = 30;
 

@@ -34,7 +34,7 @@ abstract class Chaos<P extends SimulatedProcess> {
     private SplittableRandom random;
     private int strikes;
 
-    /** Creates an injector for those of the {@code scheduled} faults that the run has selected. */
+    /** Creates an injector for the faults that are both in {@code scheduled} and selected for the run. */
     Chaos(
             SimulatedCluster<P> simulation,
             Scenario swarm,
@@ -144,7 +144,10 @@ abstract class Chaos<P extends SimulatedProcess> {
         }
     }
 
-    /** Holds back the messages of one node after another. Then releases the nodes in a different order. */
+    /**
+     * Holds back the messages to and from each node, one node after another. Then releases the nodes in a different
+     * order.
+     */
     private void swizzle() {
         long step = duration() / 4 + 1;
         long allClogged = simulation.now() + step * founders();
@@ -176,7 +179,8 @@ abstract class Chaos<P extends SimulatedProcess> {
     }
 
     /**
-     * Delays one kind of message to one node. A leader is preferred as that node, because it receives most responses.
+     * Delays one kind of message to one node. Half of the time, a leader (if there is one) is chosen instead of the
+     * given node, because a leader receives most responses.
      */
     private void delayMessages(P node) {
         Class<? extends Message> kind = LATE_KINDS.get(random.nextInt(LATE_KINDS.size()));

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckedStore {
 
-    // On average once in this many slots, the store's state is saved. A power loss can roll the store back to a saved
-    // state.
+    // On average once in this many slots, a copy of the store's state is kept. A simulated power loss can roll the
+    // store back to such a copy.
     private static final int REMEMBERED = 16;
     private static final int FLUSH_MINUTES = 1;
 

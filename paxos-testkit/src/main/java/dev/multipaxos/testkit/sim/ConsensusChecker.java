@@ -43,8 +43,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * The last ballot that a node used. {@code life} numbers the node's run (between two restarts) in which it used the
-     * ballot. {@code fromSlot} is the first slot that the ballot's {@code Prepare} covered.
+     * The last ballot that a node used. {@code life} is the number of the run (the time between two restarts) in which
+     * the node used the ballot. {@code fromSlot} is the first slot that the ballot's {@code Prepare} covered.
      */
     private record Used(Ballot ballot, int life, long fromSlot) {}
 
@@ -291,8 +291,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * Checks a read round that a leader treats as confirmed. A phase-2 quorum that includes the leader must have
-     * acknowledged the round, and must have done so after the leader noted the read index.
+     * Checks a round of heartbeats that a leader relies on to serve reads. A phase-2 quorum that includes the leader
+     * must have acknowledged the round, and must have done so after the leader noted the read index.
      */
     void confirmed(int node, Ballot ballot, long noted) {
         Configuration members = deciding(noted + 1);
@@ -400,8 +400,9 @@ final class ConsensusChecker {
     }
 
     /**
-     * {@return whether the promise reports that the slot's data was lost, and gives an upper bound for the lost ballots
-     * that is at least the ballot of the vote}
+     * {@return whether the promise reports that the given vote may have been lost} A promise lists ranges of slots
+     * whose data was lost, each with an upper bound for the lost ballots. Such a range must include the slot, and its
+     * bound must be at least the vote's ballot.
      */
     private static boolean isUnknown(Message.Promise promise, long slot, Ballot vote) {
         return promise.unknown().stream()

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated counters that simulated hosts run by default. There are three kinds: one uses a timer, one uses {@code
- * sessionEnded}, and one has its own store.
+ * The replicated counters that simulated hosts run by default. There are three kinds: one uses a timer, one reacts to
+ * the end of a client session, and one keeps its state in a file of its own.
  */
 final class Counters implements Workload<Long, Long> {
 
@@ -69,7 +69,10 @@ final class Counters implements Workload<Long, Long> {
         return Codec.int64();
     }
 
-    /** Returns an amount to add. An amount above 1 is also the delay of the timer, in milliseconds. */
+    /**
+     * Returns an amount to add. For the counter that uses a timer, an amount above 1 also sets the timer to fire after
+     * that many milliseconds.
+     */
     @Override
     public Long command(SplittableRandom random) {
         return random.nextInt(8) == 0 ? SimulatedHosts.randomMicros(random) / 1_000 : 1;
