@@ -40,8 +40,8 @@ final class GroupEnvironment implements Environment {
             Executor queryThreads) {}
 
     /**
-     * The number of samples of the results' running hash that a group keeps in order to locate a divergence. The number
-     * is small because a host may run thousands of groups.
+     * A group hashes the results of its commands, and keeps this many past values of the hash, to find the slot at
+     * which replicas diverged. The number is small because a host may run thousands of groups.
      */
     private static final int DIGEST_MARKS = 8;
 

@@ -4,8 +4,9 @@ import java.util.Arrays;
 
 /**
  * The part of {@link SlotIndex} for one group. For each block (about 64 KiB of the journal), it holds the range of the
- * group's slots in that block. For each segment, it records which of the group's records must be obsolete before the
- * segment can be deleted. Block and segment numbers only increase. Guarded by the lock of the {@link SlotIndex}.
+ * group's slots in that block. It also knows which of the group's records are in each segment, because a segment can be
+ * deleted only when all of them are obsolete. Block and segment numbers only increase. Guarded by the lock of the
+ * {@link SlotIndex}.
  */
 final class GroupIndex {
 

@@ -153,7 +153,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void a_lost_write_becomes_visible_after_a_later_batch_and_a_power_loss() throws Exception {
+    void the_loss_of_a_write_shows_only_after_a_later_batch_and_a_power_loss() throws Exception {
         DiskFile journal = written(JOURNAL, 1000);
         disk.loseNextWrite(random, false);
         write(journal, 1000, 1000, 8);

@@ -32,7 +32,7 @@ class LogTailTest {
     }
 
     @Test
-    void the_tail_returns_no_slots_that_it_lacks_so_that_they_are_read_from_the_journal() {
+    void a_request_for_slots_outside_the_tail_returns_nothing() {
         add(10, "again");
         add(11, "a");
         add(13, "c");
