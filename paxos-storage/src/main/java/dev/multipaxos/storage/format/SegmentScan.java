@@ -262,14 +262,14 @@ public final class SegmentScan {
      * @return the header's offset, or -1 if there is none
      */
     public long nextBatchHeader(long from, long limit) throws IOException {
-        for (long place = from; limit - place >= RecordLayout.MARKS; place += 8) {
-            if (!readBuffer.holds(place, RecordLayout.MARKS)) {
-                break;
-            }
-            if (readBuffer.buffer().getLong(readBuffer.index(place)) != 0
-                    && looksLikeBatchHeader(place)
-                    && moveTo(place, limit, 0)) {
+        long place = from;
+        while (limit - place >= RecordLayout.MARKS && readBuffer.holds(place, RecordLayout.MARKS)) {
+            if (isZero(place)) {
+                place = readBuffer.skipZeroWords(place);
+            } else if (looksLikeBatchHeader(place) && moveTo(place, limit, 0)) {
                 return place;
+            } else {
+                place += 8;
             }
         }
         return -1;
@@ -318,9 +318,12 @@ public final class SegmentScan {
     public long endOfData(long from) throws IOException {
         long end = from;
         long place = from;
-        for (; readBuffer.holds(place, 8); place += 8) {
-            if (readBuffer.buffer().getLong(readBuffer.index(place)) != 0) {
-                end = place + 8;
+        while (readBuffer.holds(place, 8)) {
+            if (isZero(place)) {
+                place = readBuffer.skipZeroWords(place);
+            } else {
+                place += 8;
+                end = place;
             }
         }
         return readBuffer.holds(place, 1) ? place + 8 : end; // The file may be truncated at an unaligned offset.

@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A read buffer that holds part of a file and moves forward and backward as needed. */
 public final class ReadBuffer {
     private static final int BYTES = 1024 * 1024;
     private static final int PAGE_BYTES = 4096;
+    private static final byte[] ZEROS = new byte[PAGE_BYTES];
 
     private final DiskFile file;
     private final int bytesMax;
@@ -105,6 +107,28 @@ public final class ReadBuffer {
         } finally {
             buffer.limit(limit);
         }
+    }
+
+    /**
+     * Skips 8-byte words that contain only zeros, without reading from the file. This is much faster than testing each
+     * word, above all before the JIT compiler has run.
+     *
+     * @param from an offset that is currently buffered
+     * @return the offset of the first word that is not zero or not completely buffered
+     */
+    public long skipZeroWords(long from) {
+        int first = index(from);
+        int end = first;
+        while (end < filled) {
+            int length = Math.min(ZEROS.length, filled - end);
+            int mismatch = Arrays.mismatch(buffer.array(), end, end + length, ZEROS, 0, length);
+            if (mismatch >= 0) {
+                end += mismatch;
+                break;
+            }
+            end += length;
+        }
+        return from + (end - first) / Long.BYTES * Long.BYTES;
     }
 
     /** Rethrows the most recent read error, unless the unreadable page lies entirely before the given offset. */
