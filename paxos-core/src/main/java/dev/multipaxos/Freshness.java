@@ -88,8 +88,9 @@ public final class Freshness {
      * applications do not need it.
      *
      * <p>If the bookmark came from the same group, it is enough to wait for the bookmark's slot. Otherwise a majority
-     * must confirm the read, because the replica that serves the read may be outdated. That replica's group may have
-     * been removed, and the user may already have seen a new group with the same name.
+     * must confirm the read, because the replica that serves the read may be outdated. For example, the group may have
+     * been removed and created again. The bookmark then comes from the new group, but the read may reach a replica of
+     * the old group.
      *
      * @param id the group's id
      * @return the requirement that the group's replica must meet

@@ -34,8 +34,8 @@ public record CapturedState(
         Snapshot application) {
 
     /**
-     * The first slot on which the initial members vote. Every snapshot records the initial members with this slot. If
-     * the membership has changed, the snapshot also stores the current membership, in its header.
+     * The first slot on which the initial members vote. Every snapshot contains the initial membership, labelled with
+     * this slot. If the membership has changed, the snapshot also stores the current membership, in its header.
      */
     static final long FOUNDING_SLOT = 1;
 

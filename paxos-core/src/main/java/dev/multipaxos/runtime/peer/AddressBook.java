@@ -133,7 +133,7 @@ public final class AddressBook {
     private void publish() {
         TreeMap<Integer, String> now = new TreeMap<>();
         contacts.forEach((node, contact) -> {
-            // The node of a hosted group has no address of its own.
+            // In a hosted group, the addresses are empty, because each member is reached through its host.
             if (register.members().contains(node) && !contact.address().isEmpty()) {
                 now.put(node, contact.address());
             }

@@ -55,7 +55,7 @@ public final class SpeculativeTransaction {
         this.database = ((SQLiteConnection) statements.connection()).getDatabase();
     }
 
-    /** {@return the indexes of the tables that must not change} */
+    /** {@return the tables that must not change, identified by their numbers} */
     Set<Integer> reliedOn() {
         return reliedOn;
     }

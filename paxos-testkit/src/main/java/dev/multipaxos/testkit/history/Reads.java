@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class Reads<C> {
 
     /**
-     * Treating a command as a read is worth the cost of verification only if the command makes up at least 1 / {@code
-     * COMMANDS_MAX} of the operations. At most {@code COMMANDS_MAX} commands can therefore qualify.
+     * The most distinct commands that are treated as reads. Verifying a read is costly, so a command qualifies only if
+     * it is frequent: at least one in this many operations must carry that same command.
      */
     private static final int COMMANDS_MAX = 10;
 

@@ -270,8 +270,8 @@ public final class PeerLink {
 
     /**
      * {@return whether the last connection lasted long enough to reset the backoff} The threshold is short. Otherwise,
-     * repeated resets would raise the backoff above the election timeout, and the followers would depose a healthy
-     * leader. A peer that closes every connection at once still causes a growing backoff.
+     * a network that breaks the connection every second would raise the backoff above the election timeout, and the
+     * followers would depose a healthy leader. A peer that closes every connection at once still raises the backoff.
      */
     private boolean wasStable() {
         long threshold = Math.min(
