@@ -83,8 +83,7 @@ class PrometheusTest {
     }
 
     @Test
-    void every_query_returns_data_and_an_alert_fires_when_a_node_fails(@TempDir Path directory)
-            throws IOException {
+    void every_query_returns_data_and_an_alert_fires_when_a_node_fails(@TempDir Path directory) throws IOException {
         Optional<Path> program = Prometheus.program();
         assumeTrue(
                 program.isPresent(),
