@@ -28,11 +28,13 @@ case "${1:-}" in
         run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
         run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
         run aeron --rounds=2 --warmup=35 --measure=6 --steps=w512 paxos aeron:sync=1
-        run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded
+        run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded \
+            paxos:cds=true@embedded jgroups:cds=true@embedded
         run failures --what=failover --rounds=5 --window=4.5 paxos
         run failures --what=failover --rounds=3 --window=7 etcd:connect=any
-        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:cached=true
-        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded
+        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:direct=false paxos:cds=true
+        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded paxos:direct=false@embedded
+        run soak --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=w512 paxos
         cp $out/*.txt published/
         sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
         exec ./run.sh report ;;

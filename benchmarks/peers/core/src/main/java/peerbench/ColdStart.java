@@ -21,7 +21,7 @@ final class ColdStart extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
-        if (round == 1 && Env.parseOptions(variant.options()).containsKey("aot")) {
+        if (round == 1) {
             AotCache.train(settings, variant);
         }
         try (Cluster cluster = settings.cluster(variant)) {

@@ -2,17 +2,11 @@ package peerbench;
 
 import static peerbench.Results.put;
 
-import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * The {@code recovery} measurement. It fills the log, kills and restarts all replicas, and measures the time until the
- * first acknowledged write. With the variant option {@code cached=true}, all data files are read before the restart, so
- * that the replicas find them in the page cache.
+ * first acknowledged write.
  */
 final class Recovery extends Measurement {
     Recovery(Settings settings, Results results) {
@@ -21,6 +15,9 @@ final class Recovery extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
+        if (round == 1) {
+            AotCache.train(settings, variant);
+        }
         try (Cluster cluster = settings.cluster(variant)) {
             double freshMillis = firstAckMillis(cluster, 60);
             long freshTerm = cluster.term();
@@ -31,9 +28,6 @@ final class Recovery extends Measurement {
             // Some systems refuse to start while the killed process still looks alive. The variants of those systems
             // set pause=SECONDS to wait longer before the restart.
             Thread.sleep(cluster.env.number("pause", 2) * 1000L);
-            if (cluster.env.flag("cached", false)) {
-                readIntoPageCache(cluster.env.dir());
-            }
             double millis = firstAckMillis(cluster, 300);
             Map<String, String> row = row(cluster, "recovery", round);
             row.put("count", Long.toString(count));
@@ -44,14 +38,6 @@ final class Recovery extends Measurement {
             row.put("fillseconds", fill.get("seconds"));
             row.put("errors", fill.get("errors"));
             record(row);
-        }
-    }
-
-    private static void readIntoPageCache(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Files.copy(file, OutputStream.nullOutputStream());
-            }
         }
     }
 

@@ -37,6 +37,7 @@ final class Report {
         text = replace(text, "targets", targets());
         text = replace(text, "writes", writes());
         text = replace(text, "failures", failures());
+        text = replace(text, "soak", soak());
         text = replace(text, "profile", profile());
         Files.writeString(page, text);
 
@@ -78,6 +79,7 @@ final class Report {
         compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal, "0.85");
         compare(table, "", "embedded", "r64", RATE, jgroups, "");
         compare(table, "writes in the first 10 s, embedded", "cold", "cold", key("first"), jgroups, "2");
+        compare(table, "the same, with class archives", "cold", "cold", key("first"), "jgroups:cds=true@embedded", "");
         compare(table, "writes/s from 13 s to 17 s, embedded", "cold", "cold", key("early"), jgroups, "");
         return table;
     }
@@ -85,7 +87,8 @@ final class Report {
     private void compare(
             List<String> table, String title, String part, String step, Figure figure, String other, String target)
             throws IOException {
-        String own = other.endsWith("@embedded") ? EMBEDDED : REMOTE;
+        String system = other.contains("cds=true") ? "paxos:cds=true" : "paxos";
+        String own = other.endsWith("@embedded") ? system + "@embedded" : system;
         double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
         String ratio = format(
                 "**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
@@ -94,8 +97,9 @@ final class Report {
 
     private List<String> writes() throws IOException {
         List<String> table = header(
-                "system", "writes/s", "p50 / p99 ms", "CPU µs", "JIT µs", "allocated B", "disk B", "one write: p50 / p99 ms");
-        for (String variant : List.of(REMOTE, "ideal", "jraft", "etcd", EMBEDDED, "ideal@embedded", "jgroups@embedded")) {
+                "system", "writes/s", "p50 / p99 ms", "CPU µs", "JIT µs", "allocated B", "disk B", "one at a time, ms");
+        for (String variant :
+                List.of(REMOTE, "ideal", "jraft", "etcd", EMBEDDED, "ideal@embedded", "jgroups@embedded")) {
             String part = variant.endsWith("@embedded") ? "embedded" : "remote";
             Rounds busy = rounds(part, variant, "w512");
             table.add(row(
@@ -112,15 +116,27 @@ final class Report {
     }
 
     private List<String> failures() throws IOException {
-        List<String> table = header("time until", "system", "ms, median (range)", "target");
-        String failover = "the next write after `kill -9` of the leader";
-        table.add(row(failover, "`paxos`", millis(REMOTE, "failover", "ms"), "200"));
-        table.add(row("", "`etcd`", millis("etcd:connect=any", "failover", "ms"), ""));
-        table.add(row("the first write of a new cluster", "`paxos`", millis(REMOTE, "recovery", "freshms"), "1,500"));
-        table.add(row("the first write after all members were killed", "`paxos`", millis(REMOTE, "recovery", "ms"), ""));
-        table.add(row("the same, with the journal in the page cache", "`paxos`", millis("paxos:cached=true", "recovery", "ms"), ""));
-        table.add(row("a restarted follower has caught up", "`paxos`", millis(EMBEDDED, "catchup", "ms"), ""));
+        List<String> table = header("time", "system", "ms, median (range)", "target");
+        String failover = "longest pause in writes after `kill -9` of the leader";
+        table.add(row(failover, "`paxos`", millis(REMOTE, "failover", "gapms"), "200"));
+        table.add(row("", "`etcd`", millis("etcd:connect=any", "failover", "gapms"), ""));
+        String bootstrap = "from starting a new cluster to its first write";
+        table.add(row(bootstrap, "`paxos`", millis(REMOTE, "recovery", "freshms"), "1,500"));
+        table.add(row("", "with a class archive", millis("paxos:cds=true", "recovery", "freshms"), ""));
+        String restart = "from restarting all members to the first write";
+        table.add(row(restart, "`paxos`", millis(REMOTE, "recovery", "ms"), ""));
+        table.add(row("", "without direct I/O", millis("paxos:direct=false", "recovery", "ms"), ""));
+        String catchUp = "from restarting a follower until it has caught up";
+        table.add(row(catchUp, "`paxos`", millis(EMBEDDED, "catchup", "ms"), ""));
+        table.add(row("", "without direct I/O", millis("paxos:direct=false@embedded", "catchup", "ms"), ""));
         return table;
+    }
+
+    private List<String> soak() throws IOException {
+        Rounds soak = rounds("soak", REMOTE, "w512");
+        return List.of(format(
+                "In 30 minutes at full load (%,.0f writes), the first election was followed by %.0f further ballots.",
+                soak.median(key("n")), soak.median(key("term")) - 1));
     }
 
     private String millis(String variant, String step, String name) throws IOException {
@@ -130,16 +146,18 @@ final class Report {
 
     private List<String> profile() throws IOException {
         List<String> table = header(
-                "load", "system", "I/O", "journal", "preallocation", "apply", "caller", "GC", "all: in the kernel");
+                "load", "system", "I/O", "journal", "preallocation", "apply", "JIT", "GC", "kernel");
         for (String[] load : new String[][] {
             {"writes, remote", "remote", "w512", ""},
             {"writes, embedded", "embedded", "w512", "@embedded"},
+            {"one write at a time, remote", "remote", "w1", ""},
             {"reads, embedded", "embedded", "r64", "@embedded"}
         }) {
             for (String system : List.of("paxos", "ideal")) {
                 Rounds rounds = rounds(load[1], system + load[3], load[2]);
-                List<String> cells = new ArrayList<>(List.of(system.equals("paxos") ? load[0] : "", "`" + system + "`"));
-                for (Job job : List.of(Job.IO, Job.JOURNAL, Job.PREALLOCATION, Job.APPLY, Job.LOAD, Job.GC)) {
+                String title = system.equals("paxos") ? load[0] : "";
+                List<String> cells = new ArrayList<>(List.of(title, "`" + system + "`"));
+                for (Job job : List.of(Job.IO, Job.JOURNAL, Job.PREALLOCATION, Job.APPLY, Job.JIT, Job.GC)) {
                     cells.add(format("%.1f", rounds.median(key(job.key()))));
                 }
                 cells.add(format("%.1f", rounds.median(key(ThreadTimes.KERNEL))));

@@ -23,6 +23,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,7 @@ import peerbench.Replica;
  * <li>{@code lan=true} uses {@link Timing#lan}.
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
+ * <li>{@code direct=false} reads and writes the journal through the page cache.
  * <li>{@code lease=true} uses lease reads.
  * <li>{@code proved=true} makes a member trim its log as if it had already verified a snapshot by restoring that
  *     snapshot. The member then keeps no extra log slots as a fallback.
@@ -84,10 +86,11 @@ public final class PaxosPeer implements Peer {
         boolean isStored = env.option("store", "heap").equals("rocksdb");
         StateMachine<Bytes, Long> machine =
                 isStored ? new RocksTable(env.data(id).resolve("store"), () -> ++counter.count) : counter;
+        Path directory = isStored ? env.data(id).resolve("journal") : env.data(id);
         PaxosNode<Bytes, Long> node = PaxosNode.builder(machine, commands(env), Codec.int64())
                 .member(id + 1, Membership.of(members(env)))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
-                .storage(FileStorage.at(isStored ? env.data(id).resolve("journal") : env.data(id)))
+                .storage(env.flag("direct", true) ? FileStorage.at(directory) : PageCacheStorage.at(directory))
                 .transport(transport(id, env))
                 .forceOnLoop(env.flag("loop", false))
                 .timing(timing(env))
