@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A read buffer that holds part of a file and moves forward and backward as needed. */
@@ -121,7 +120,7 @@ public final class ReadBuffer {
         int end = first;
         while (end < filled) {
             int length = Math.min(ZEROS.length, filled - end);
-            int mismatch = Arrays.mismatch(buffer.array(), end, end + length, ZEROS, 0, length);
+            int mismatch = buffer().slice(end, length).mismatch(ByteBuffer.wrap(ZEROS, 0, length));
             if (mismatch >= 0) {
                 end += mismatch;
                 break;
