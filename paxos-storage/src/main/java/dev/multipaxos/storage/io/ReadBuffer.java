@@ -127,7 +127,8 @@ public final class ReadBuffer {
             }
             end += length;
         }
-        return from + (end - first) / Long.BYTES * Long.BYTES;
+        long words = (end - first) / Long.BYTES;
+        return from + words * Long.BYTES;
     }
 
     /** Rethrows the most recent read error, unless the unreadable page lies entirely before the given offset. */
