@@ -24,8 +24,8 @@ final class RangesBank implements Bank {
     private long border;
 
     /**
-     * Whether a transfer sends the balance check and the changes to the servers ({@code require} and {@code add}),
-     * instead of reading the balances and then writing them.
+     * If true, a transfer asks the servers to check and change the balances ({@code require} and {@code add}). If
+     * false, the client reads the balances and then writes them.
      */
     volatile boolean isOneCommand;
 

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * A state machine that keeps its state in its own transactional store, such as a database. On startup, the state
  * machine resumes from the store instead of a snapshot. The store's data is never wiped, except by {@link #install}.
  *
- * <p><b>Contract.</b> One transaction must store three things together: the slot number that is passed to {@link
- * #executed}, the library's key-value entries (see below) that are passed with that number, and the changes that {@link
- * #apply}, {@link #onTimer} and {@link #sessionEnded} made for the slot. After a restart, the store must contain either
- * all three or none of them. Every command then takes effect exactly once, regardless of crashes. Several slots may
- * share a transaction, and a transaction need not be durable immediately. After a crash, the store must hold the state
- * as of {@link #durableSlot} or of a later slot. The node then applies the remaining slots again.
+ * <p><b>Contract.</b> One transaction must store three things together. Two of them are passed to {@link #executed}:
+ * the slot number and the library's key-value entries (see below). The third is the set of changes that {@link #apply},
+ * {@link #onTimer} and {@link #sessionEnded} made for the slot. After a restart, the store must contain either all
+ * three or none of them. Every command then takes effect exactly once, regardless of crashes. Several slots may share a
+ * transaction, and a transaction need not be durable immediately. After a crash, the store must hold the state as of
+ * {@link #durableSlot} or of a later slot. The node then applies the remaining slots again.
  *
  * <p>The library keeps its client sessions in the store, in the form of entries. An entry consists of an opaque key of
  * at most 17 bytes and a value. At the next startup, {@link #open} must hand all entries back to the library. For each

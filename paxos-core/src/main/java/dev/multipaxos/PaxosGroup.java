@@ -279,9 +279,9 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
 
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
-     * called on any host. A move is rejected if the loss of one zone would then stop the group, or if half of the
-     * group's replicas would be on witnesses (hosts that vote but run no state machines). When the group leaves the old
-     * host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
+     * called on any host. A move is rejected if the loss of one zone would then stop the group. It is also rejected if
+     * half of the group's replicas would be on witnesses (hosts that vote but run no state machines). When the group
+     * leaves the old host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
      * @param to the host that receives the replica. It can be a host that does not run the group, a host that the group
@@ -304,7 +304,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * @param replicas the number of replicas, from 1 to 9
      * @return a future that completes when the group has this number of replicas. It fails in the same ways as the
      *     future of {@link #move}. The change is rejected if too few hosts can take the group, or if some hosts still
-     *     run a version of the library that cannot change the number
+     *     run a version of the library that cannot change the number of replicas
      * @throws IllegalArgumentException if the number is out of range
      */
     public CompletableFuture<Void> setReplicas(int replicas) {
@@ -316,9 +316,9 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * Cancels the group's unfinished moves, including a change of the number of replicas. The group returns to the
      * hosts that it had before. The targets of the moves may be down. This method may be called on any host.
      *
-     * @return a future that completes with true when the group is back on its former hosts, or with false if the group
-     *     was not moving, for example because the move has just completed. It fails in the same ways as the future of
-     *     {@link #move}. The cancellation is rejected if one of the former hosts is retired
+     * @return a future that completes with true when the group is back on its former hosts. It completes with false if
+     *     the group was not moving, for example because the move has just completed. It fails in the same ways as the
+     *     future of {@link #move}. The cancellation is rejected if one of the former hosts is retired
      */
     public CompletableFuture<Boolean> cancelMove() {
         return host.call(callDeadline, (started, left) -> started.calls().cancelMove(name));

@@ -353,9 +353,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * not have to wait for an election timeout. The transfer usually takes a few milliseconds, and at most one second.
      *
      * <p>The method waits up to 10 s in total for application code that is still running, such as a command, query or
-     * callback. After that, the method logs a warning that shows where the code is executing. If that code might still
-     * access the storage, the storage stays locked until the code returns. The method does not wait for a thread that
-     * has called {@link System#exit}, so a shutdown hook can close the node.
+     * callback. After that, the method logs a warning that shows where that application code is executing. If that code
+     * might still access the storage, the storage stays locked until the code returns. The method does not wait for a
+     * thread that has called {@link System#exit}, so a shutdown hook can close the node.
      *
      * <p>Any thread may call this method. The shutdown itself needs the apply, snapshot and protocol threads. A call on
      * one of those threads therefore only starts the shutdown, and returns without waiting.
@@ -582,7 +582,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     thread switches. If false, the protocol thread calls fsync only when it is idle and the disk has been
          *     fast. At all other times a separate thread calls fsync, so that a slow fsync does not delay heartbeats.
          *     Use true only if every fsync takes much less time than the election timeout,
-         *     {@link Timing#electionTimeout}, because an fsync that takes longer than the timeout causes an election
+         *     {@link Timing#electionTimeout}. An fsync that takes longer than the timeout causes an election
          * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
@@ -598,7 +598,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * could lose acknowledged commands. However, the refusal is mistaken if those peers belonged to a clone of the
          * whole cluster, started from copied disks. In that case, stop the clone and start this node once with this
          * option set to true. If a real member then refuses the directory, the node stops again. You can also use this
-         * option for a directory that was refused because its state diverged, provided that you know that the state in
+         * option for a directory that was refused because its state diverged. Do so only if you know that the state in
          * this directory is correct.
          *
          * @param forgetRefusal whether to clear the marker

@@ -14,9 +14,9 @@ public interface Watch extends AutoCloseable {
      *
      * @return a future that completes normally when the watch is closed. It fails with {@link PaxosException.NotHere}
      *     if the group does not exist or was removed, and with {@link PaxosException.NodeStopped} if the client is
-     *     closed. On a member, it fails with {@code NodeStopped} when the replica stops, is removed or leaves its host,
-     *     and with any exception that the query or the listener throws. The default implementation, which no watch of
-     *     this library uses, returns a future that never completes
+     *     closed. On a member, the future fails with {@code NodeStopped} when the replica stops, is removed or leaves
+     *     its host. If the query or the listener throws an exception on a member, the future fails with that exception.
+     *     The default implementation, which no watch of this library uses, returns a future that never completes
      */
     default CompletableFuture<Void> ended() {
         return new CompletableFuture<>();

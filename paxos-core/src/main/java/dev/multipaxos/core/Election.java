@@ -372,9 +372,9 @@ final class Election {
     }
 
     /**
-     * Returns whether the leader must step down. It must do so if no quorum has responded for a period of T, or if its
-     * fetch of missing chosen values has made no progress for that long. Phase 1 of the next campaign then queries the
-     * members that are still alive.
+     * Returns whether the leader must step down. It must do so if no quorum has responded for an election timeout. It
+     * must also step down if it is fetching missing chosen values and has made no progress for that long. Phase 1 of
+     * the next campaign then queries the members that are still alive.
      */
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {

@@ -209,7 +209,8 @@ final class Recovery {
      * slot is chosen. If those members form a phase-1 quorum, their votes determine the value.
      *
      * <p>A member may have lost its records of a slot. It then counts toward the quorum for that slot only if its lost
-     * votes cannot matter, because another member reported an entry that takes precedence over all of them.
+     * votes cannot matter. That is the case if another member reported an entry that takes precedence over all of those
+     * votes.
      */
     boolean decides(long slot, VoterSet voterSet) {
         long votes = 0;

@@ -18,9 +18,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends an operator's requests for any number of groups over one connection per host. A host disconnects a client that
- * has too many unsent responses, so this class limits the total size of the responses that it expects from each host
- * ({@link #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
+ * Sends an operator's requests for any number of groups over one connection per host. A host disconnects a client if
+ * too many responses are waiting to be sent to that client. This class therefore limits the total size of the responses
+ * that it expects from each host ({@link #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
  */
 final class HostConnections {
     /**

@@ -169,7 +169,7 @@ final class HostRestore implements RestorePlan {
 
     /**
      * Describes the restored data. The description becomes part of the cluster id, so hosts that were restored from
-     * different data reject each other, instead of running replicas that disagree about chosen slots.
+     * different data reject each other. Otherwise they would run replicas that disagree about chosen slots.
      */
     private static String fingerprint(List<Group> restored, RestoredCatalog catalog, Target target) {
         StringBuilder text = new StringBuilder().append('\n').append(target.keepsSessions());

@@ -77,8 +77,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     }
 
     /**
-     * This method is hand-written because every iteration of the event loop calls it, and the method that Java
-     * generates for a record is slow until the JIT compiler has compiled it.
+     * Replaces the {@code equals} that Java generates for a record, which is slow until it has been JIT-compiled. Speed
+     * matters here because every iteration of the event loop calls this method.
      */
     @Override
     public boolean equals(@Nullable Object other) {

@@ -9,7 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Runs scripts, imports and exports for members and clients, and converts their failures to those of the public API.
+ * Runs scripts, imports and exports for members and clients. Failures are converted to the exceptions of the public
+ * API.
  */
 final class Transfers {
     private Transfers() {}

@@ -196,9 +196,9 @@ class HostedWatchesAndBookmarksTest {
             alice.propose(1L, old).join();
         }
         assertThat(hosts.sum(3, "alice")).isEqualTo(20);
-        // The journal records that a slot is chosen only together with the next vote. This extra command in the catalog
-        // (the metadata group) makes host 3 record the group's creation as chosen, so that it knows the group after its
-        // restart.
+        // The journal records that a slot is chosen only together with the next vote. So submit one more command to the
+        // catalog (the metadata group). Host 3 then records that the group's creation is chosen, and still knows the
+        // group after a restart.
         hosts.counter(3, "alice").prefer(0).join();
         hosts.counter(3, "alice").snapshot().join();
         hosts.stop(3);

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 class HungDisksTest {
 
     /**
-     * A disk that starts to hang during an fsync on the event loop. The journal thread also writes periodically, so a
-     * disk that started to hang at an arbitrary moment might block that thread instead of the event loop.
+     * A disk that starts to hang during an fsync on the event loop. The journal thread also writes periodically. If the
+     * hang started at an arbitrary moment, it might therefore block the journal thread instead of the event loop.
      */
     private static final class Hanging {
         private final MemoryStorage disk;

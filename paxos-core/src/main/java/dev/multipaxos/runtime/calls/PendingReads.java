@@ -174,8 +174,8 @@ public final class PendingReads {
     /**
      * Serves reads under the leader's lease, without contacting other members. While this node holds the lease, every
      * acknowledged command is in a slot that this node knows to be chosen. The lease is checked after the reads have
-     * arrived, so the reads miss no command that was acknowledged before they arrived. Without a lease, the reads are
-     * handled like linearizable reads.
+     * arrived. Each read therefore sees every command that was acknowledged before the read arrived. Without a lease,
+     * the reads are handled like linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());

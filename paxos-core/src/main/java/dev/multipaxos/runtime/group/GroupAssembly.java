@@ -700,8 +700,8 @@ public final class GroupAssembly {
 
     /**
      * {@return the maximum command size that the cluster currently accepts} Any thread may call this. If this node is
-     * the cluster's only member, its configured limit applies immediately, because the node records that limit in the
-     * log before it proposes the command.
+     * the cluster's only member, its configured limit applies immediately. That is safe because the node records the
+     * limit in the log before it proposes a command.
      */
     int valueBytesMax() {
         return execution.members().now().isOnly(node)

@@ -285,7 +285,8 @@ public final class GroupRuntime<C, R> {
     }
 
     /**
-     * Registers a listener that is notified on a callback thread when this member stops, or at once if it has stopped.
+     * Registers a listener that is notified on a callback thread when this member stops. If the member has already
+     * stopped, the listener is notified at once.
      *
      * @return the action that unregisters the listener
      */

@@ -200,9 +200,9 @@ public record BootstrapCheck(
 
     /**
      * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
-     * were given, without normalizing them. If this node has connected to peers whose founding record has such
-     * addresses, this node also stores its addresses as given, so that the records match. Those peers may have voted,
-     * in which case they cannot change their founding record.
+     * were given, without normalizing them. This node may have connected to peers whose founding record has such
+     * addresses. If so, this node does not normalize the addresses in its own record either, so that the records match.
+     * Those peers may have voted, in which case they cannot change their founding record.
      *
      * @param met the peers that are recorded in this node's journal, each with its cluster id
      * @return the configuration of this start; this object if no correction is needed

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which peers may connect to this node, and validates their frames. When a peer first connects, this node
  * records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the peer's messages are
- * ignored until the pin is durable. A peer that returns with a different data directory, or with a stale copy of the
- * pinned directory, is refused permanently, because a node that lost its durable state must not vote as if it still had
- * it. A peer is also refused for as long as it lacks the feature levels that the log requires or is about to require.
- * Thread-safe.
+ * ignored until the pin is durable. A peer is refused permanently if it returns with a different data directory or with
+ * a stale copy of the pinned directory. Such a peer has lost durable state, and must not vote as if it still had that
+ * state. A peer is also refused for as long as it lacks the feature levels that the log requires or is about to
+ * require. Thread-safe.
  */
 public final class Handshake {
 

@@ -30,9 +30,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
     // Whether the journal shows that this node has voted, or may have voted in lost records. A node may vote only once
-    // its storage id (the identity of its data directory) is confirmed, which means that enough of the other initial
-    // members have recorded the id. A vote therefore counts as a confirmation. That also covers the journals of earlier
-    // versions, which voted without a confirmation.
+    // its storage id (the identity of its data directory) is confirmed. The id is confirmed when enough of the other
+    // initial members have recorded it. A vote therefore counts as a confirmation. That also covers the journals of
+    // earlier versions, which voted without a confirmation.
     private boolean voted;
 
     /**

@@ -26,10 +26,10 @@ public record RecoveredState(
 
     /**
      * {@return the slot up to which chosen values must not be read from the journal} When a node installs another
-     * member's snapshot, its own journal may still hold votes in the slots that the snapshot covers, and those votes
-     * may be for values that were never chosen. The result is therefore the last slot of the installed snapshot, which
-     * the journal records. If the journal has lost records, the record of an installation may be among them. In that
-     * case, the result is at least the slot up to which the journal was trimmed.
+     * member's snapshot, its own journal may still hold votes in the slots that the snapshot covers. Those votes may be
+     * for values that were never chosen. The result is therefore the last slot of the installed snapshot, which the
+     * journal records. If the journal has lost records, the record of an installation may be among them. In that case,
+     * the result is at least the slot up to which the journal was trimmed.
      */
     public long silentUpTo() {
         return initialSnapshotState.isDamaged()

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A journal record of the storage id that a peer had at first contact. This member accepts the peer only with that
- * storage id, which identifies the peer's data directory. The reason is that a peer that returns with an empty disk has
- * lost its votes, and must not be mistaken for the member that cast those votes.
+ * storage id, which identifies the peer's data directory. If a peer returns with an empty disk, it has lost its votes
+ * and must not be mistaken for the member that cast those votes.
  *
  * <p>The record is periodically rewritten with the peer's latest observed boot count (its number of starts) and journal
  * position, so that a stale copy of the peer's data directory can be detected. If there are several records for a peer,

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets snapshot reads, fetches and repairs fail hundreds of times, and checks the retry delays and the use of
- * resources.
+ * Checks the retry delays and the use of resources when reading, fetching or repairing a snapshot fails hundreds of
+ * times.
  */
 class SnapshotBackoffTest {
 

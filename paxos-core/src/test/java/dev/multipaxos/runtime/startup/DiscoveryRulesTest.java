@@ -53,8 +53,8 @@ class DiscoveryRulesTest {
     }
 
     /**
-     * The node starts as an initial member only if it is certain that no vote was cast under that member's id from an
-     * earlier data directory.
+     * An initial member may have voted earlier, with a different data directory. The node starts as that member only if
+     * it can rule this out.
      */
     @ParameterizedTest
     @CsvSource({

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the size of a statement's results and of its changes is limited, and that a statement that throws an
- * exception has no effect.
+ * Tests the size limits on a statement's results and on its changes. Also tests that a statement has no effect if it
+ * throws an exception.
  */
 class WorkLimitTest {
     private final List<List<Request>> log = new ArrayList<>();

@@ -126,8 +126,8 @@ public final class SegmentPreallocator {
 
     /**
      * Retries a failed preallocation if free space has increased. If free space has not increased, the preallocation is
-     * still retried periodically, because the free space that the file system reports does not reflect every limit,
-     * such as a quota. Called about once a second.
+     * still retried periodically. It may have failed because of a limit, such as a quota, that the reported free space
+     * does not reflect. Called about once a second.
      */
     public void retry() {
         deleteSurplus();
@@ -216,8 +216,8 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * Records the result of an attempt. The {@link SpaceGauge} is updated first, so that a thread that finds no spare
-     * also sees that the disk is full.
+     * Records the result of an attempt. The {@link SpaceGauge} is updated first. If a thread finds no spare segment, it
+     * therefore also sees that the disk is full.
      */
     private void made(boolean done) {
         gauge.segmentMade(done);

@@ -226,8 +226,8 @@ public final class SegmentScan {
     }
 
     /**
-     * Passes the record to a visitor. The record's CRC is valid, so if the visitor cannot decode it, the record either
-     * was already corrupt when it was appended or was written by another version.
+     * Passes the record to a visitor. The record's CRC is valid. If the visitor cannot decode the record, then either
+     * the record was already corrupt when it was appended, or another library version wrote it.
      */
     public void visit(RecordVisitor visitor, Bytes body) throws StorageException {
         try {

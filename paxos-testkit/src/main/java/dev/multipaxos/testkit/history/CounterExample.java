@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
  * earliest response at which the results so far can no longer be explained by any order of the operations. Then as many
- * operations as possible are <i>excused</i>. The result of an excused operation is ignored, and the search may assume
- * either that the operation was executed before it returned or that it was never executed. Excusing an operation can
- * only permit more orders, so it cannot create a violation.
+ * operations as possible are <i>excused</i>. The result of an excused operation is ignored. The search for a valid
+ * order may assume that such an operation was executed before it returned, or that it was never executed. Excusing an
+ * operation can only permit more orders, so it cannot create a violation.
  *
  * <p>If trying both assumptions makes the search too expensive, the search assumes that the excused operations were
  * executed, and ignores only their results. This fallback is cheaper for long histories, but more expensive for short

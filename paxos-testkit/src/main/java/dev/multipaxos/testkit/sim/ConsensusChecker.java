@@ -413,8 +413,8 @@ final class ConsensusChecker {
 
     /**
      * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
-     * none. If the node proposed a value at that ballot and no node has executed the slot yet, a phase-2 quorum must
-     * have voted at exactly that ballot.
+     * none. The check applies only if the node proposed a value at that ballot and no node has executed the slot yet.
+     * In that case, a phase-2 quorum must have voted at exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;

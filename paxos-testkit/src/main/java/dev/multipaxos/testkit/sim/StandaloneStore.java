@@ -167,7 +167,8 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
     }
 
     /**
-     * Crashes after the last command but before the end of the slot, and returns the slot that the store then holds.
+     * Simulates a crash after a slot's last command but before the end of that slot. Returns the slot that the store
+     * holds after the crash.
      */
     long endWithinSlot() {
         inProgress = false;

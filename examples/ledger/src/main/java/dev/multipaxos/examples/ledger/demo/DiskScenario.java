@@ -121,8 +121,8 @@ final class DiskScenario {
     }
 
     /**
-     * Kills and restarts all hosts. Documents are written until the kill, so that some acknowledged documents are only
-     * in the journals (write-ahead logs) at that moment.
+     * Kills and restarts all hosts. Documents are written until the kill, so that at that moment some acknowledged
+     * documents exist only in the journals (write-ahead logs).
      */
     private void killAndRestart() throws InterruptedException {
         try (BatchWorkers writers = BatchWorkers.start(batches, 2 * batches, new Documents(client)::write, out)) {
@@ -179,8 +179,8 @@ final class DiskScenario {
     }
 
     /**
-     * {@return the violations in the restored accounts and counters} {@code before} and {@code after} hold the number
-     * of transfers that each teller (client thread) had made before and after the backup.
+     * {@return the violations in the restored accounts and counters} The maps {@code before} and {@code after} hold the
+     * transfer count of each teller (client thread), taken before and after the backup.
      */
     static List<String> checkRestored(Books.Closing restored, Map<String, Long> before, Map<String, Long> after) {
         List<String> wrong = new ArrayList<>();
