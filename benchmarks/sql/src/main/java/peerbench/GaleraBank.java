@@ -109,8 +109,7 @@ final class GaleraBank extends JdbcBank {
     }
 
     /**
-     * Configures each node so that, before it serves a read, it applies all transactions that the cluster has
-     * committed.
+     * Configures each node to apply all of the cluster's committed transactions before it serves a read.
      */
     @Override
     void catchUp() throws SQLException {

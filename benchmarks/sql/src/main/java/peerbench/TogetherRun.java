@@ -6,9 +6,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Starts and warms up all banks (the databases under test) once, keeps them running, and measures one at a time. Every
- * bank runs a step (one workload and client count) before any bank runs the next step, so measurements that are
- * compared with each other are taken only seconds apart.
+ * Starts and warms up all banks (the databases under test) once, keeps them running, and measures one at a time. A step
+ * is one workload with one client count. All banks run a step before any bank runs the next, so the banks' results for
+ * a step are measured only seconds apart.
  */
 final class TogetherRun {
     /** The maximum warm-up time of a bank whose servers need no JIT compilation. */

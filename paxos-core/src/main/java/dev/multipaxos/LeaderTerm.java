@@ -22,14 +22,14 @@ public interface LeaderTerm<C, R> extends GroupHandle<C, R> {
 
     /**
      * {@return whether the term continues, as far as this member knows} A paused or isolated member may already have a
-     * successor, so an external resource should reject requests whose {@link #token} is lower than one that it has
-     * already seen.
+     * successor. An external resource should therefore remember the highest {@link #token} that it has seen, and reject
+     * requests with a lower token.
      */
     boolean isActive();
 
     /**
      * {@return a future that completes normally when the term ends} A term ends when this member loses the leadership
-     * or stops, and when the {@link Watch} that {@link LocalGroup#whileLeading} returned is closed.
+     * or stops. Closing the {@link Watch} from {@link LocalGroup#whileLeading} also ends the term.
      */
     CompletableFuture<Void> ended();
 }

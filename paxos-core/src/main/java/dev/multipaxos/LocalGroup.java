@@ -81,8 +81,8 @@ public interface LocalGroup<C, R> extends GroupHandle<C, R> {
      * a callback thread, after this member has applied all commands that were chosen before the term.
      *
      * @param work starts the work, and arranges for it to stop when {@link LeaderTerm#ended} completes
-     * @return the registration. It ends when it is closed, when {@code work} throws, or when this replica stops or
-     *     moves to another host. {@link Watch#ended} reports the reason
+     * @return the registration. It ends when the caller closes it or {@code work} throws. It also ends when this
+     *     replica stops or moves to another host. {@link Watch#ended} reports the reason
      */
     default Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement whileLeading");

@@ -114,8 +114,8 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /**
          * {@return whether the end of the journal was read with direct I/O at startup} Direct I/O bypasses the page
-         * cache. If the file system does not support direct I/O and the node restarts after a failed write, the node
-         * may read data that exists only in the page cache and treat that data as durable.
+         * cache. A failed write may leave data that exists only in that cache. If the file system does not support
+         * direct I/O, a restarted node may read that data and treat it as durable.
          */
         boolean readsPastCache();
     }

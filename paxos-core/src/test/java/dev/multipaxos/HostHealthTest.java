@@ -164,8 +164,8 @@ class HostHealthTest {
     }
 
     /**
-     * A group depends on the host if its only replica is there, if it is moving, or if two of its hosts are connected
-     * only through this host.
+     * A group depends on a host in three cases: the group's only replica is on that host, the group is moving, or two
+     * of the group's hosts are connected only through that host.
      */
     @Test
     void a_host_cannot_be_stopped_while_a_group_depends_on_it() {

@@ -202,8 +202,8 @@ final class Acceptor {
     /**
      * Returns whether a value other than the given one is chosen in the slot. A different value does not prove that the
      * protocol has failed. A leader with an older ballot may still be sending a value that was never chosen. This node
-     * cannot rule that out, because a node that merely learned a chosen value does not know the ballot at which the
-     * value was chosen.
+     * cannot rule that out: if it merely learned the chosen value, it does not know at which ballot that value was
+     * chosen.
      */
     private boolean isOtherwiseChosen(long slot, Value value) {
         return log.isChosen(slot) && !log.value(slot).equals(value);

@@ -95,8 +95,8 @@ public record Durable(
     }
 
     /**
-     * {@return whether the disk has lost chosen values, which must be fetched from other members before the state
-     * machine can apply the rest of the local log}
+     * {@return whether the disk has lost chosen values} Those values must be fetched from other members before the
+     * state machine can apply the rest of the local log.
      */
     public boolean isRebuilding() {
         return executed < base;

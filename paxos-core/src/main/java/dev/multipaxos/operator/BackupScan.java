@@ -76,7 +76,7 @@ final class BackupScan {
     private long position;
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
-    // Whether the list of groups is final, because the scan has reached a change to the list that was made after the
+    // Whether the list of groups is final. It is final once the scan finds that the list was changed after the
     // requested time.
     private boolean isListingFinal;
     private boolean isListingTooNew; // Whether the full backup's list of groups is newer than the requested time.

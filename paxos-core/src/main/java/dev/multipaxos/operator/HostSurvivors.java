@@ -206,8 +206,8 @@ final class HostSurvivors implements HostSource {
     }
 
     /**
-     * The groups are consistent with each other if none has lost a command, because they then all have the state that
-     * they had when the cluster stopped.
+     * If no group has lost a command, each has the state that it had when the cluster stopped. The groups are then
+     * consistent with each other.
      */
     @Override
     public boolean isConsistent() {

@@ -257,8 +257,8 @@ final class LogCopy {
             return;
         }
         long last = directory.lastSlot();
-        // There is no gap if an earlier log file already has the slot. That can happen because the log file that
-        // follows a backup starts right after the backup's slot, and so may repeat slots that were already copied.
+        // There is no gap if an earlier log file already has the slot. Log files can overlap: the file that follows a
+        // backup starts right after the backup's slot, so it may repeat slots that were already copied.
         if (last >= next) {
             continueAt(last + 1);
             return;

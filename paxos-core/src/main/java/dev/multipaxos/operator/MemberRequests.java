@@ -99,7 +99,7 @@ record MemberRequests(
     }
 
     /**
-     * Tells the new leader of a hosted group that an operator has chosen it, so that the leader's host does not soon
+     * Tells the new leader of a hosted group that an operator has chosen it. Otherwise the leader's host might soon
      * move the leadership again to balance the load. The notice takes the form of a leadership transfer request whose
      * target is the leader itself.
      *
@@ -134,8 +134,8 @@ record MemberRequests(
     /**
      * Obtains a read index from a member that runs an earlier library version. Such a member does not support the read
      * index request, and responds to it with its status. This method therefore sends an empty linearizable query, which
-     * causes the same read barrier. It does not matter if the authorizer or the state machine rejects the query,
-     * because that happens only after the barrier.
+     * causes the same read barrier. The authorizer or the state machine may reject the query. That is harmless, because
+     * the rejection comes after the barrier.
      */
     private CompletableFuture<Long> readIndexByQuery(String member) {
         return exchange(member, id -> new Query(id, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), 0)

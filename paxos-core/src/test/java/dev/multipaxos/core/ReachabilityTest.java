@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a replica and its driver (which connects the replica to the disk and the network) release values that they
- * no longer need, so that the garbage collector can reclaim them.
+ * Tests that a replica and its driver release values that they no longer need, so that the garbage collector can
+ * reclaim those values. The driver connects the replica to the disk and the network.
  */
 @Timeout(60)
 class ReachabilityTest {

@@ -71,6 +71,7 @@ class ReplayTest {
         assertThat(durable.entries()).hasSize(1);
     }
 
+    /** A vote is lost if its journal record is corrupt. */
     @Test
     void an_older_vote_does_not_replace_a_lost_vote() {
         Replay replay = replay(0, 0);

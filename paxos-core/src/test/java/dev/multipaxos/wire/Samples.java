@@ -214,7 +214,9 @@ final class Samples {
                 random.nextBoolean());
     }
 
-    /** {@return ranges of lost slots, which lie before and after the slots that a chunk covers} */
+    /**
+     * {@return ranges of lost slots} Each range lies before or after the slots that a chunk covers.
+     */
     private List<Message.Unknown> unknown(long coveredFrom, long coveredTo) {
         List<Message.Unknown> unknown = new ArrayList<>();
         if (coveredFrom > 2 && random.nextInt(4) == 0) {

@@ -407,9 +407,9 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * {@return whether {@link #replay} read the end of the journal with direct I/O} If the file system does not support
-     * direct I/O, a restart after a failed write may find data that is only in the page cache, and treat that data as
-     * durable.
+     * {@return whether {@link #replay} read the end of the journal with direct I/O} A failed write may leave data that
+     * is only in the page cache. If the file system does not support direct I/O, a restart may find that data and treat
+     * it as durable.
      */
     @Override
     public boolean readsPastCache() {

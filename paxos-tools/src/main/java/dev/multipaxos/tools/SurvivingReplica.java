@@ -136,8 +136,8 @@ final class SurvivingReplica implements DirectoryVisitor {
 
     /**
      * {@return whether this member and the other member are known to belong to different clusters} Two clusters that
-     * were bootstrapped with the same configuration have the same cluster id, so this method also compares the storage
-     * ids that the members have recorded for each other.
+     * were bootstrapped with the same configuration have the same cluster id. This method therefore also compares the
+     * storage ids that the members have recorded for each other.
      */
     boolean isOfOtherClusterThan(SurvivingReplica other) {
         return cluster != other.cluster

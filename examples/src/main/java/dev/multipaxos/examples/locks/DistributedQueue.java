@@ -102,8 +102,8 @@ public final class DistributedQueue {
      * Acknowledges that an item has been processed.
      *
      * @param item an item that {@link #take} returned
-     * @return a future that completes with true if the item was still held, or with false if the client's session had
-     *     already ended, in which case the item is delivered again
+     * @return a future that completes with true if the item was still held. It completes with false if the client's
+     *     session had already ended. In that case, the item is delivered again
      */
     public CompletableFuture<Boolean> done(Item item) {
         return client.propose(Request.of(Request.Kind.REMOVE, name, item.number()), Place.NO_TIMEOUT)

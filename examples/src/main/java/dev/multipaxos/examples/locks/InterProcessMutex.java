@@ -78,8 +78,8 @@ public final class InterProcessMutex {
     /**
      * Releases the lock without blocking.
      *
-     * @return a future that completes with true if the lock was still held, or with false if the client's session had
-     *     already ended, in which case another client may have held the lock in the meantime
+     * @return a future that completes with true if the lock was still held. It completes with false if the client's
+     *     session had already ended. In that case, another client may have held the lock in the meantime
      * @throws IllegalStateException if the lock was not acquired
      */
     public CompletableFuture<Boolean> release() {

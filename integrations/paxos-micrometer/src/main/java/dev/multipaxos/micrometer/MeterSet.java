@@ -132,7 +132,8 @@ final class MeterSet {
     }
 
     /**
-     * Calls {@link #evict} once for each value that the given tag has among the registered meters with this name.
+     * Calls {@link #evict} for the given name with every registered value of the given tag. For example, with the tag
+     * {@code peer}, it evicts the meter of every peer.
      */
     void evictAll(String name, String tag) {
         for (Meter meter : registry.find(name).tagKeys(tag).meters()) {

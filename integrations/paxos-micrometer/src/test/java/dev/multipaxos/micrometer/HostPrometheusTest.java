@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the dashboard and the alerts against three hosts and a real Prometheus, and the rule tests with promtool. */
+/**
+ * Tests the dashboard and the alerts against three hosts and a real Prometheus. Also uses promtool to run the unit
+ * tests of the Prometheus rules.
+ */
 @Timeout(300)
 class HostPrometheusTest {
 

@@ -33,8 +33,8 @@ public final class Batcher {
         void proposed(int bytes);
 
         /**
-         * Reports that some of the sender's commands were dropped before entering a slot, because this node is no
-         * longer the leader or its disk is full.
+         * Reports that some of the sender's commands were dropped before entering a slot. Either this node is no longer
+         * the leader, or its disk is full.
          *
          * @param bytes the size of those commands
          */

@@ -176,8 +176,7 @@ public final class Applier implements Job {
     private static final int PUBLISH_SLOTS = 64;
 
     /**
-     * A placeholder that replaces each task in the list when the task runs, so that the task's value can be garbage
-     * collected.
+     * When a task runs, this placeholder replaces it in the list, so that the task's value can be garbage collected.
      */
     private static final Task DONE = new Other(() -> {});
 

@@ -239,9 +239,9 @@ final class GroupReconciler {
     }
 
     /**
-     * Called when the local catalog is known to be up to date, because it has executed a command that this host
-     * proposed after its latest start. The local catalog has then also executed every command that the host acted on
-     * before that start.
+     * Called when the local catalog is known to be up to date. That is the case once it has executed a command that
+     * this host proposed after the host's latest start. The local catalog has then also executed every command that the
+     * host acted on before that start.
      */
     void onCurrent() {
         follow();

@@ -342,8 +342,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Returns whether a group must be throttled because of the host's backlog. The backlog of the state machines counts
-     * only if the group has a backlog of its own, so that a slow or hung state machine does not throttle other groups.
+     * Returns whether a group must be throttled because of the host's backlog. The total backlog of the host's state
+     * machines counts only if this group's state machine has a backlog too. Otherwise one slow or hung state machine
+     * would throttle groups that have no backlog.
      */
     boolean isBehind(long ownApplyBytes) {
         long most = 2 * parts.limits().inFlightBytes();

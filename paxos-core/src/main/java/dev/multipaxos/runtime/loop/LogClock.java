@@ -13,8 +13,8 @@ import org.slf4j.Logger;
  * which is the same on all members. Log time never goes back, and advancing it expires idle sessions. This clock
  * therefore does not simply copy the wall clock, which can jump. It advances with the monotonic clock, and converges on
  * the wall clock. If the wall clock is slightly ahead, this clock follows it immediately. If the wall clock is far
- * ahead, this clock catches up in steps, and all sessions are renewed with keep-alives before each step, so that the
- * step does not expire them. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
+ * ahead, this clock catches up in steps. Before each step, all sessions are renewed with keep-alives, so that the step
+ * does not expire them. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
  */
 public final class LogClock {
     private static final Logger LOG = NodeLog.of(LogClock.class);
@@ -124,9 +124,8 @@ public final class LogClock {
 
     /**
      * Allows hours to pass between two calls of {@link #readClocks}, as they do in an idle group. Normally this clock
-     * treats a long gap between two calls as a pause of the process. Once this method has been called, it no longer
-     * does, so the monotonic clock that was passed to the constructor must itself exclude the periods in which the
-     * process was paused.
+     * treats a long gap between two calls as a pause of the process. This method turns that behavior off. The
+     * constructor's monotonic clock must then itself exclude the periods in which the process was paused.
      *
      * @param withPauses a monotonic clock, in milliseconds, that includes those periods
      */
@@ -195,8 +194,8 @@ public final class LogClock {
      * is set back to the leader's time.
      *
      * <p>A timestamp also looks old if this member executes its slot late, or reads the clocks long after executing it.
-     * A timestamp is therefore not compared with the current time. It is compared with the last moment at which this
-     * member did not yet know of the slot, because a correct timestamp cannot be much older than that.
+     * A timestamp is therefore not compared with the current time. It is compared with the last moment before this
+     * member learned of the slot. A correct timestamp cannot be much older than that moment.
      *
      * @param knownUpTo the last slot that this member knows to exist
      * @param executedUpTo the last slot that it has executed
@@ -288,10 +287,10 @@ public final class LogClock {
     }
 
     /**
-     * {@return the timestamp for a batch that renews all sessions} No session can expire in such a batch. So if the
-     * wall clock was wrong at startup and has now been set, this timestamp jumps to the wall-clock time, however far
-     * ahead that is. The timestamps of later batches jump only after the renewing batch has been executed, because the
-     * renewing batch may never be chosen.
+     * {@return the timestamp for a batch that renews all sessions} No session can expire in such a batch. Its timestamp
+     * can therefore safely jump ahead by any amount. It jumps to the wall-clock time if the wall clock was wrong at
+     * startup and has now been set. The timestamps of later batches jump only after the renewing batch has been
+     * executed, because the renewing batch may never be chosen.
      */
     public long stampOfAll() {
         return unset ? Math.max(time, wall) : stamp();

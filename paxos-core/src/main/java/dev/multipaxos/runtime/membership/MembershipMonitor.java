@@ -77,8 +77,8 @@ public final class MembershipMonitor {
             FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), FeatureLevels.MEMBERS);
             noteContacts();
         }
-        // A removed leader stops after a delay, so that its followers can learn that the change is settled (the removed
-        // members are no longer needed) and can elect a new leader.
+        // A removed leader stops after a delay, so that its followers can learn that the change is settled and can
+        // elect a new leader. A change is settled once the removed members are no longer needed.
         if (removed
                 && clock.nowNanos() - removedNanos
                         >= settings.timing().electionTimeout().toNanos()) {

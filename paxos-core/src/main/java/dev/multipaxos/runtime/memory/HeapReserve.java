@@ -39,7 +39,7 @@ final class HeapReserve {
     /**
      * Throws an {@link OutOfMemoryError} if the heap is full. This method keeps a softly referenced test allocation,
      * and repeats the allocation only if the reference was cleared. That is enough, because the JVM clears soft
-     * references before it throws that error on any thread.
+     * references before it throws an {@code OutOfMemoryError} on any thread.
      */
     static void probe() {
         if (probe.get() == null) {

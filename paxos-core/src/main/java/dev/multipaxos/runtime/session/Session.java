@@ -106,8 +106,8 @@ final class Session {
     }
 
     /**
-     * Copies a result that is a slice, so that a few bytes do not keep a large array in memory, such as the array that
-     * holds the command.
+     * Copies a result if it is a slice of a larger array, such as the array that holds the command. Otherwise a few
+     * bytes would keep the whole array in memory.
      */
     private static Bytes own(Bytes answer) {
         return answer.length() == answer.array().length ? answer : Bytes.wrap(answer.toArray());

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 
 /**
  * Decides which part of the journal may be truncated. Slots may be truncated if a snapshot or the state machine's own
- * store covers them. However, if a member is receiving a snapshot, the slots that it still needs after that snapshot
- * are retained. If the journal is corrupt or disk space is low, no log is retained for members that merely lag. Owned
- * by the event loop.
+ * store covers them. However, if a member is receiving a snapshot, the journal retains the slots after that snapshot
+ * for as long as this member needs them. If the journal is corrupt or disk space is low, no log is retained for members
+ * that merely lag. Owned by the event loop.
  */
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
@@ -32,7 +32,8 @@ public final class JournalTrim {
     private boolean due; // Whether the node's previous run ended before it had trimmed the journal.
     private long damagedEnd; // The journal below this position contains corruption; 0 if there is none.
     private boolean isSpaceLow; // Whether disk space is low.
-    // Whether the journal has switched encryption keys, so that old segments must be deleted even if they hold no slot.
+    // Whether the journal has switched encryption keys. If it has, old segments must be deleted even if they hold no
+    // slot.
     private boolean hasRolled;
     private long snapshotBytes; // The size of the last snapshot taken in this run.
     private long trimmedUpTo; // The highest slot up to which a trim was requested.
@@ -119,7 +120,7 @@ public final class JournalTrim {
     void stored(long slot, long position) {
         // A snapshot is useless once the log after it is gone. Delete only the snapshots that end before the slot of
         // the previous trim. A later snapshot stays useful even after this trim, because the storage retains the end of
-        // the trimmed log for a while, and a member may be about to request that snapshot.
+        // the trimmed log for a while. A member may be about to request such a snapshot.
         long obsolete = Math.min(slot, trimmedUpTo);
         if (obsolete > 0) {
             discardedUpTo = Math.max(discardedUpTo, obsolete - 1);

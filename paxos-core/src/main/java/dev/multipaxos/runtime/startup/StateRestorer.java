@@ -173,9 +173,9 @@ final class StateRestorer {
     }
 
     /**
-     * If this node is the only member, it cannot fetch the state from a peer, so this method tries again to read a
-     * snapshot whose first read failed. If the snapshot is now readable, the start fails with the advice to start
-     * again, so that the next start can restore the snapshot.
+     * If this node is the only member, retries a snapshot that could not be read at first. Such a node cannot fetch the
+     * state from a peer. If the snapshot is now readable, the start fails with the advice to start again, so that the
+     * next start can restore the snapshot.
      *
      * @throws StorageException {@code IO_FAILED} if the first read of a snapshot failed, and the restored state ends
      *     before the log begins

@@ -41,8 +41,8 @@ public final class TransactionResolver {
 
     /**
      * Queries the coordinator, and finishes the transaction in a range if the outcome is known. If the coordinator no
-     * longer exists, the transaction counts as aborted. That is safe, because a coordinator's group is removed only
-     * after every commit that it coordinated has been finished in every range.
+     * longer exists, the transaction counts as aborted. That is safe, because a coordinator's group is not removed
+     * while any of its commits is unfinished in any range.
      *
      * @param advancesClock whether to send a command instead of a query; a command advances the coordinator's clock
      */

@@ -114,8 +114,8 @@ public final class TransactionRetry {
     }
 
     /**
-     * Acquires the lock that serializes transactions after several conflicts, so that they cannot keep conflicting with
-     * each other. Returns whether this thread holds the lock.
+     * Tries to acquire the retry lock, and returns whether this thread holds it. Transactions take this lock after
+     * several conflicts. They then run one at a time, so they cannot keep conflicting with each other.
      */
     private boolean hasTurn() {
         if (turn.isHeldByCurrentThread()) {

@@ -47,10 +47,10 @@ final class WriteSet {
     }
 
     /**
-     * {@return the tables that must stay unchanged until the commit, so that a cascading delete reaches only rows that
-     * the transaction has seen} If the delete reached other rows, it could fail on some members only. A recursive
-     * cascade fails if it exceeds SQLite's depth limit, and its depth depends on the order of the rowids. That order
-     * differs between members unless the rowid is the key.
+     * {@return the tables that must stay unchanged until the commit} This ensures that a cascading delete reaches only
+     * rows that the transaction has seen. If the delete reached other rows, it could fail on some members only. A
+     * recursive cascade fails if it exceeds SQLite's depth limit, and its depth depends on the order of the rowids.
+     * That order differs between members unless the rowid is the key.
      */
     private static List<Integer> unorderedCascades(Schema schema, Table table) {
         List<Table> reached =

@@ -43,8 +43,8 @@ public final class DatabaseFiles {
     }
 
     /**
-     * Finds the database, and removes other database files that remain because of a crash, or because a reader still
-     * had them open.
+     * Finds the database, and removes other database files. Such files are left over after a crash, or if a reader
+     * still had them open.
      * @return the file; null if there is none
      */
     @Nullable

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes obsolete files in the background. Each file is truncated in steps before it is deleted, because freeing tens
- * of megabytes at once delays the journal's fsyncs for longer than any other disk activity does. With these steps,
+ * Deletes obsolete files in the background. Freeing tens of megabytes at once delays the journal's fsyncs for longer
+ * than any other disk activity does. Each file is therefore truncated in steps before it is deleted. With these steps,
  * deleting gigabytes may take seconds, so callers must not wait for a deletion.
  */
 public final class BackgroundDeleter {

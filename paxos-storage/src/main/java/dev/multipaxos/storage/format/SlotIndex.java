@@ -184,8 +184,8 @@ public final class SlotIndex {
     }
 
     /**
-     * Records that all of a group's live data was appended again after a journal position, so the group no longer needs
-     * the segments that end before that position.
+     * Records that all of a group's live data was appended again after the given journal position. The group then no
+     * longer needs the segments that end before that position.
      */
     public synchronized void copied(int group, long position) {
         GroupIndex entries = groups.get(group);

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * The layout of a snapshot file: a header, the content in chunks of {@link #CHUNK_BYTES}, and a trailer. The last chunk
  * may be shorter. Each chunk is followed by its CRC.
  *
- * <p>The CRCs of the chunks and the trailer are seeded with the cluster id, the file's name and the chunk number, so a
- * chunk or trailer is valid only at the location where it was written. The header's CRC is not seeded, so that a file
- * from another cluster can be distinguished from a corrupt file.
+ * <p>The CRCs of the chunks and the trailer are seeded with the cluster id, the file's name and the chunk number. A
+ * chunk or trailer is therefore valid only at the location where it was written. The header's CRC is not seeded, so
+ * that a file from another cluster can be distinguished from a corrupt file.
  *
  * <p>If the content is encrypted, the header is a full page that holds the encryption parameters. An authentication tag
  * then follows each chunk, and one more tag follows the content's checksum in the trailer. The CRCs are computed over

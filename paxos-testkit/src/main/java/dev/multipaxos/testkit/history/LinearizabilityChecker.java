@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a history is linearizable (Herlihy and Wing, 1990), that is, whether every operation can be
- * considered to take effect at one instant between its invocation and its return. The checker needs only the history
+ * Decides whether a history is linearizable (Herlihy and Wing, 1990). A history is linearizable if every operation can
+ * be considered to take effect at one instant between its invocation and its return. The checker needs only the history
  * and the {@link Specification}. The running time can be exponential in the number of overlapping operations, so the
  * search is bounded.
  *

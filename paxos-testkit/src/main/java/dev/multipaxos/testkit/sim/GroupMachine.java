@@ -5,8 +5,8 @@ import dev.multipaxos.runtime.host.HostedGroup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a simulated group's state machine that reports each command and event to the group's history, which is
- * the sequence that all members must execute.
+ * The part of a simulated group's state machine that reports each command and event to the group's history. The history
+ * is the sequence of commands and events that all members must execute.
  */
 abstract class GroupMachine {
 

@@ -98,9 +98,9 @@ public interface Workload<C, R extends @Nullable Object> {
 
     /**
      * Returns whether equal states produce byte-identical snapshots. If so, the simulation compares the whole state in
-     * addition to the results. It compares the states of different nodes, the states before and after a query, and the
-     * states of an original machine and a machine restored from its snapshot. For example, a snapshot that writes a map
-     * in key order is canonical, but a snapshot that writes the map in hash order is not.
+     * addition to the results. It compares the states of different nodes, and it compares the states before and after a
+     * query. It also compares a machine that was restored from a snapshot with the original machine. For example, a
+     * snapshot that writes a map in key order is canonical, but a snapshot that writes the map in hash order is not.
      *
      * <p>If snapshots are canonical, the simulation takes them very often. Small snapshots are taken after every slot.
      * Keep the simulated state to a few kilobytes for that reason.

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the results that clients receive and the commands that ranges (groups that each store a span of keys)
- * execute, and checks them against the guarantees of {@code docs/guide/ranges.md}.
+ * Checks a run against the guarantees of {@code docs/guide/ranges.md}. To do so, it records the results that clients
+ * receive and the commands that ranges execute. A range is a group that stores a span of keys.
  */
 public final class RangeHistoryChecker {
 

@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses hosts for the groups that one catalog command creates or moves. A host is either a witness, which keeps only
- * logs, or a full host, which also runs the state machines. The criteria are, in this order: the zone with the fewest
- * replicas of the group, a reachable host, a full host instead of a witness, the host of the group's preferred leader,
- * a host that already has the group's data, and the host with the fewest groups. Fewer than half of a group's replicas
- * are on witnesses, so that every majority includes a replica with a state machine.
+ * logs, or a full host, which also runs the state machines. The policy first prefers the zone with the fewest replicas
+ * of the group, then a reachable host, and then a full host over a witness. Among the remaining hosts, it prefers the
+ * host of the group's preferred leader, then a host that already has the group's data, and finally the host with the
+ * fewest groups. Fewer than half of a group's replicas are on witnesses, so that every majority includes a replica with
+ * a state machine.
  *
  * <p>Every host must make the same choice, because the choice is part of the catalog's state machine. Changing these
  * rules therefore needs a new format of the catalog. There are two formats so far, and only format 2 stores the hosts'
@@ -67,8 +68,8 @@ final class PlacementPolicy {
     }
 
     /**
-     * {@return whether the catalog has format 2, and a reachable host has yet to register or to report its zone and
-     * role}
+     * {@return whether some reachable host has yet to register, or has yet to report its zone and role} The result is
+     * always false until the catalog has format 2.
      */
     boolean awaitsHosts() {
         return catalog.isUpgraded() && (unannounced() != 0 || undescribed() != 0);
@@ -110,9 +111,9 @@ final class PlacementPolicy {
     }
 
     /**
-     * {@return the hosts for a group after it has gained the replicas that it lacks, and has left the zones that hold
-     * too many of its replicas} Only reachable hosts receive replicas. Replicas leave a zone only once every host has a
-     * zone, because a host without one may turn out to be in the same zone.
+     * {@return the hosts for a group after a repair} A repair adds missing replicas, and moves replicas out of zones
+     * that hold too many of them. Only reachable hosts receive replicas. Replicas leave a zone only once every host has
+     * a zone, because a host without one may turn out to be in the same zone.
      */
     List<Integer> repaired(GroupEntry group) {
         List<Integer> hosts = group.hosts();

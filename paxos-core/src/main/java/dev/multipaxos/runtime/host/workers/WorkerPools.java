@@ -38,8 +38,8 @@ public record WorkerPools(
 
     /**
      * Creates the pools. If an apply thread hangs during shutdown, the data directory stays locked as long as that
-     * thread might access stored data. That is the case if the thread is opening a group or restoring a snapshot, or if
-     * any state machine has its own store.
+     * thread might access stored data. The thread might do so while it opens a group or restores a snapshot. If any
+     * state machine has its own store, the thread might do so at any time.
      *
      * @param opener the class that opens groups
      */

@@ -95,7 +95,7 @@ public final class Peer implements PeerLink.Use {
 
     /**
      * Selects the connection for a frame. Long frames switch to their own connection only when the ordinary connection
-     * has no unflushed frames, so the switch does not reorder frames that are flushed together.
+     * has no unflushed frames. The switch therefore does not reorder frames that are flushed together.
      *
      * @param bytes the frame's length
      * @return the write queue of that connection
