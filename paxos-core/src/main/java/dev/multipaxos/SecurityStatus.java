@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The status of the TLS certificates and the disk encryption keys of a node or a host. A running process keeps its open
- * connections and the keys that it has loaded, so a problem with the certificates or keys may have no effect until the
- * next restart.
+ * connections and the keys that it has loaded. A problem with the certificates or keys may therefore have no effect
+ * until the next restart.
  *
  * @param tls the certificates of the transport
  * @param encryption the keys of the storage

@@ -18,10 +18,10 @@ public interface Snapshot {
 
     /**
      * Writes the captured state. This method runs on a library thread, but not on the thread that applies commands. A
-     * bug in this method or in {@link StateMachine#restore} could make the snapshot unreadable, and the node finds that
-     * out only when it restarts and restores the snapshot. Until then, the node keeps a fallback: the previous snapshot
-     * and the journal (write-ahead log) that was written since. {@link Retention#unverifiedSnapshotLogBytes} limits the
-     * size of that extra journal.
+     * bug in this method or in {@link StateMachine#restore} could make the snapshot unreadable. The node would detect
+     * this only when it restarts and restores the snapshot. Until then, the node keeps a fallback: the previous
+     * snapshot and the journal (write-ahead log) that was written since. {@link Retention#unverifiedSnapshotLogBytes}
+     * limits the size of that extra journal.
      *
      * @param out the destination, which does not need to be closed or buffered. If you wrap {@code out} in another
      *     stream, such as a {@link java.io.BufferedOutputStream}, flush that stream before returning

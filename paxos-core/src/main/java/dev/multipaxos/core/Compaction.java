@@ -79,9 +79,9 @@ final class Compaction {
     /**
      * Called after slots have been applied. This node evicts a slot only after its own report that it holds the slot
      * has been delivered back to it. With only one report per heartbeat, memory would fill up under load, so this
-     * method sends additional reports. If the ring buffer of slots is more than half full, the node reports after every
-     * n applied slots, where n is an eighth of the buffer's capacity. If the node is over its memory limit, it reports
-     * after every applied slot.
+     * method sends additional reports. If the ring buffer of slots is more than half full, the node reports at
+     * intervals of an eighth of the buffer's capacity, counted in applied slots. If the node is over its memory limit,
+     * it reports after every applied slot.
      *
      * @param before the last applied slot before this call
      */
@@ -126,8 +126,8 @@ final class Compaction {
     }
 
     /**
-     * Given the last slot of a prefix that this node has applied, returns the slot up to which that prefix is also on
-     * this node's disk. The result is lower than the argument if the disk has lost slots in the prefix.
+     * Returns the slot up to which an applied prefix is also on this node's disk. The argument is the last slot of that
+     * prefix. The result is lower than the argument if the disk has lost slots in the prefix.
      */
     private long durable(long prefix) {
         return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);

@@ -107,8 +107,9 @@ final class Reconfiguration {
     }
 
     /**
-     * Returns whether this leader still needs responses to its ballot from more nodes. That is the case if it lacks
-     * promises from a phase-1 quorum of the newest configuration, or if the requested change is waiting for a node.
+     * Returns whether this leader still needs responses to its ballot from more nodes. The leader needs them until a
+     * phase-1 quorum of the newest configuration has promised. It also needs them while the requested change is waiting
+     * for a node.
      */
     boolean lacksAnswers() {
         long answered = proposer.answered();

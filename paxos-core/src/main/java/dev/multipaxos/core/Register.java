@@ -150,8 +150,8 @@ public record Register(
 
     /**
      * Checks whether a node is the only possible leader. That is the case if the node is the only member. If members
-     * are added to such a cluster, the node remains the only possible leader until the change is settled, because the
-     * new members can learn of the change only from this node.
+     * are added to such a cluster, the node remains the only possible leader until the change is settled. The reason is
+     * that the new members can learn of the change only from this node.
      *
      * @param node a node id
      * @return whether the node has to lead even if it is unhealthy

@@ -66,7 +66,7 @@ final class HostBackupSource implements HostSource {
 
     /**
      * Opens the newest full backup in which no selected group is past the requested slot or time. The start time of a
-     * backup does not suffice to decide this: groups are copied one after another, so a backup that began before the
+     * backup does not suffice to decide this. Groups are copied one after another, so a backup that began before the
      * requested time may still contain later commands.
      */
     static HostBackupSource open(

@@ -64,9 +64,9 @@ final class HostBackupTask implements BackupWriter {
 
         confirm(copier, () -> List.of(copier.catalog()), stale);
         await(copier, () -> List.of(copier.catalog()), catalog -> catalog.isComplete() && catalog.slot() > 0);
-        // A group that is created from now on has no command that was acknowledged before the backup began, so it is
-        // not needed. The needed groups are matched by name: if one of them is removed and created again, the new group
-        // is copied.
+        // The backup does not need groups that are created from now on, because they acknowledged no command before the
+        // backup began. The needed groups are matched by name: if one of them is removed and created again, the new
+        // group is copied.
         Set<String> names = copier.groups().stream().map(GroupCursor::name).collect(Collectors.toSet());
         Supplier<List<GroupCursor>> needed = () -> copier.groups().stream()
                 .filter(group -> names.contains(group.name()))

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
  * then evenly over the hosts.
  *
  * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get ids that the old
- * cluster had not used. The reason is that a state machine's own store (its database) is named after such an id, and a
- * new store must not get the same name as a store that the old cluster left behind.
+ * cluster had not used. A state machine's own store (its database) is named after such an id. With a reused id, a new
+ * store could get the same name as a store that the old cluster left behind.
  */
 final class RestoredCatalog {
     private final SnapshotPart.Header old;

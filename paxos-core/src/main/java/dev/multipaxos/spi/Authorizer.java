@@ -51,8 +51,8 @@ public interface Authorizer {
      *
      * <p>A client can look up a group by name if it has {@code PROPOSE}, {@code READ} or {@code OPERATE} permission for
      * that group. A list of groups shows only those for which the client has {@code OPERATE} permission. A client with
-     * none of the three permissions must not find out whether the group exists, so this method may be called with a
-     * name that no group has.
+     * none of the three permissions must not find out whether the group exists. This method may therefore be called
+     * with the name of a group that does not exist.
      *
      * <p>The default implementation ignores the group and calls {@link #permits(String, Action)}.
      *

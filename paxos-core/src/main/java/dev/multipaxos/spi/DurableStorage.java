@@ -187,9 +187,9 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Returns whether two threads may call the methods that write. If so, the thread that runs the protocol may write
-     * the journal itself when it has no other work, which lowers latency under light load. The default is false, so
-     * that one thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
+     * Returns whether two threads may call the methods that write. If so, the protocol's thread may write the journal
+     * itself when it has no other work. Doing so lowers latency under light load. The default is false, so that one
+     * thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
      *
      * @return whether two threads may call these methods, never concurrently
      */
@@ -376,7 +376,7 @@ public interface DurableStorage extends AutoCloseable {
     default void reloadKeys() throws StorageException {}
 
     /**
-     * Starts a new journal file if the current file holds data that is not encrypted with the current key, so that
+     * Starts a new journal file if the current file holds data that is not encrypted with the current key. Afterwards,
      * {@link #trim} can delete that data. The method is called under the same rules as {@link #append}.
      *
      * @return the durable position up to which the journal must be trimmed to delete as much of that data as possible;

@@ -228,7 +228,7 @@ class LocksTest {
         FencedLock lock = manual(handle).acquire("a");
         for (int i = 0; i < 2; i++) {
             advance(1_400);
-            // Three renewals must start, so that one that was sent after the clock advanced has completed.
+            // Wait for three renewals to start. By then, a renewal that used the advanced clock has completed.
             CountDownLatch renewals = new CountDownLatch(3);
             handle.fault = (kind, send) -> {
                 renewals.countDown();

@@ -97,7 +97,7 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Runs a function as a transaction. After each conflict the whole function runs again, so it must have no side
-     * effects. An attempt may read inconsistent values, but such an attempt fails, and its result or exception is
+     * effects. An attempt may read inconsistent values. Such an attempt fails, and its result or exception is
      * discarded. If the function throws an exception after consistent reads, the exception propagates to the caller,
      * and nothing is written.
      *

@@ -17,8 +17,9 @@ import java.util.Objects;
  *
  * <p>Every transaction that changes the database also appends its id to the table {@code journal}. That table gives the
  * order of these transactions, and shows whether a transaction with an unknown outcome has committed. Other
- * transactions have only read, have failed or were rolled back. Each of them is placed at the earliest point in that
- * order which is consistent with its start and end time, and at which SQLite gives the same outcomes.
+ * transactions have only read, have failed or were rolled back. Each of them is placed at the earliest suitable point
+ * in that order. A point is suitable if it is consistent with the transaction's start and end time, and SQLite gives
+ * the same outcomes there.
  */
 final class SerialReplay {
     private final ReferenceDatabase reference;

@@ -76,8 +76,8 @@ class CallbacksTest {
     }
 
     /**
-     * Runs the given code in the callback of a successful request. The code proposes a command and waits for it. A
-     * command that times out before it is sent is never executed, so the code is retried in that case.
+     * Runs the given code in the callback of a successful request. The code proposes a command and waits for it. If the
+     * command times out before it is sent, it is never executed, so this method runs the code again.
      *
      * @return the failure of the command that was sent
      */

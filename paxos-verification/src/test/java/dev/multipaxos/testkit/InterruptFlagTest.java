@@ -57,8 +57,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Every callback in this test leaves the interrupt flag set. Nodes, hosts and clients with real files and sockets must
- * keep working, and no callback may see a flag that another callback has set.
+ * Every callback in this test leaves the interrupt flag set. The nodes, hosts and clients use real files and sockets,
+ * and must keep working despite the flag. No callback may see a flag that another callback has set.
  */
 class InterruptFlagTest {
     private static final Timing TIMING = Timing.defaults().withCallDeadline(LONG);

@@ -35,10 +35,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows {@code docs/guide/getting-started.md} from top to bottom. It runs the shell commands that install the
- * program, start members and clients, or kill a member, and after each command it waits for the output that the page
- * shows. When the page builds a changed program, the test overwrites the jar of the first build while the members are
- * running. The test differs from the page only in the ports that it uses.
+ * Follows {@code docs/guide/getting-started.md} from top to bottom. The test runs the page's shell commands for
+ * installing the program, starting members and clients, and killing a member. After each command, it waits for the
+ * output that the page shows. When the page builds a changed program, the test overwrites the jar of the first build
+ * while the members are running. The test differs from the page only in the ports that it uses.
  */
 class PageIT {
 

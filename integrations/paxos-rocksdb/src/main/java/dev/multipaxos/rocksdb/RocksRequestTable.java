@@ -120,8 +120,8 @@ public final class RocksRequestTable<R> {
     }
 
     /**
-     * Deletes a few expired rows. The scan for them starts after the rows that are already deleted, so that it does not
-     * visit the tombstones of those rows.
+     * Deletes a few expired rows. To avoid visiting tombstones, the scan starts after the rows that are already
+     * deleted.
      */
     private static void deleteExpired(RocksTransaction transaction, long deletedBefore, long expiredBefore) {
         UUID lowest = new UUID(0, 0);

@@ -26,7 +26,7 @@ final class SampledDigest {
         CRC32C checksum = new CRC32C();
         for (String family : state.database.declaredFamilies()) {
             byte[] start = randomKey(state, family, new Random(seed * 0x9e3779b97f4a7c15L));
-            // Skip an empty family, so that the digest equals that of a member that has not declared the family yet.
+            // Skip an empty family. The digest is then the same on a member that has not declared the family yet.
             if (start != null) {
                 update(checksum, family.getBytes(StandardCharsets.UTF_8));
                 hash(state, family, start, checksum);

@@ -39,8 +39,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
 
     /**
      * Checks and restores a snapshot, and then promotes it. A new snapshot is unverified and may still be discarded.
-     * Promotion marks it as verified, so that it is kept. That is necessary after a restore, because the log may lack
-     * the slots that the snapshot covers.
+     * Promotion marks it as verified, so that it is kept. A restored snapshot must be kept, because the log may lack
+     * the slots that it covers.
      *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was

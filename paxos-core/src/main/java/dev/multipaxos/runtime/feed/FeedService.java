@@ -30,7 +30,8 @@ import java.util.function.Consumer;
 /**
  * Serves the requests of the change feed, through which consumers read the executed commands page by page
  * ({@code docs/decisions/0071}). A member that has installed a snapshot lacks the log before that snapshot, so it
- * fetches those pages from the other members. Owned by the event loop, except for {@link #serve}.
+ * fetches the pages for that part of the log from the other members. Owned by the event loop, except for
+ * {@link #serve}.
  */
 public final class FeedService {
     /** The collaborators of this class. */

@@ -152,8 +152,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} That is the case if ticks would have no effect until a message
-     * or a claim arrives, or a host's state changes.
+     * {@return whether the replica can go without ticks} It can if ticks would have no effect before the next message,
+     * the next claim, or the next change in a host's state.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group from the moment it is open until it stops. This class decides which kind of turn (event loop iteration) the
- * group runs, passes the output to the host's threads, and decides when the group needs its next visit (the periodic
- * check that runs ticks and enforces deadlines). Owned by the loop.
+ * group runs, and passes the turn's output to the host's threads. It also decides when the group needs its next visit
+ * (the periodic check that runs ticks and enforces deadlines). Owned by the loop.
  */
 final class RunningGroup {
     /**

@@ -8,8 +8,8 @@ import java.lang.invoke.MethodType;
  * Runs a large step without inlining, so that the JIT compiler compiles the step only once. Otherwise the compiler
  * inlines the entire path from the protocol to the socket into each method that may send a message. It then recompiles
  * all of those methods whenever a branch on that path is taken for the first time ({@code docs/decisions/0049}). A call
- * costs a few nanoseconds and a small object, so use this class once per iteration of the event loop or once per
- * message, but not once per command.
+ * costs a few nanoseconds and a small object. Use this class once per iteration of the event loop or once per message,
+ * but not once per command.
  */
 public final class OutOfLine {
 

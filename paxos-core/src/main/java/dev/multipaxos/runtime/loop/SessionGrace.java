@@ -216,9 +216,10 @@ public final class SessionGrace {
     }
 
     /**
-     * Returns whether the outage needs no renewal. That is the case if clients have had a full session timeout since
-     * the outage to renew their sessions themselves, or if the outage was as short as an ordinary failover. If the
-     * session table lags behind the log, the only effect is that the outage looks longer.
+     * Returns whether the leader can skip renewing the sessions after the outage. It can if the outage was as short as
+     * an ordinary failover. It also can if a full session timeout has passed since the outage, because clients have
+     * then had time to renew their sessions themselves. If the session table lags behind the log, the only effect is
+     * that the outage looks longer.
      */
     private boolean isHarmless(long nowNanos) {
         long endMillis = outageEndMillis(nowNanos);

@@ -81,7 +81,7 @@ public final class NodeStart {
         caller.setContextClassLoader(settings.stateMachine().getClass().getClassLoader());
         boolean interrupted = Thread.interrupted(); // an interrupt would close the file channels
         boolean runs = false;
-        // Whether closing the state machine is left to NodeRuntime, which does that even if its constructor fails.
+        // Once this is true, NodeRuntime closes the state machine, even if the NodeRuntime constructor fails.
         boolean hasRuntime = false;
         try {
             checkLibraries(settings);

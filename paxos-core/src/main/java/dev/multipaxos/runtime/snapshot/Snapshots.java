@@ -24,10 +24,10 @@ import java.util.function.Supplier;
  * Repair}).
  *
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
- * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept until
- * a restart has restored the new snapshot, or until keeping them takes too much disk space ({@link
- * SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot and
- * that part of the log.
+ * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept as a
+ * fallback. The trial ends when a restart has restored the new snapshot, or when the fallback takes too much disk space
+ * ({@link SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot
+ * and that part of the log.
  */
 public final class Snapshots {
 

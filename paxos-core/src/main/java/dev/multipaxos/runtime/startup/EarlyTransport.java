@@ -8,9 +8,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport that starts before its node, because a joining node must query the seeds (the addresses of running
- * members) before it can open its storage. Until the node has started, only nodes that are looking for their cluster
- * may connect.
+ * A transport that starts before its node. A joining node needs this, because it must query the seeds (the addresses of
+ * running members) before it can open its storage. Until the node has started, only nodes that are looking for their
+ * cluster may connect.
  */
 public final class EarlyTransport implements Transport {
 

@@ -140,9 +140,8 @@ public sealed interface Hello {
      * @param version the sender's {@link #PROTOCOL_VERSION}
      * @param cluster the expected cluster id, or 0 to accept any cluster
      * @param group the group id
-     * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator sets this,
-     *     because it does not know whether an address belongs to a node of one group or to a host, which runs many
-     *     groups
+     * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator's client sets
+     *     this flag, because it does not know what runs at an address: a node (one group) or a host (many groups)
      * @param discovers whether the sender is a node that is looking for its cluster
      */
     record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) implements Hello {

@@ -28,8 +28,8 @@ class BootstrapBarrierTest {
 
     /**
      * Creates the bootstrap barrier of node 1 in a cluster with the given number of initial members. The barrier keeps
-     * the node from voting until its storage is confirmed, which means that enough of the other initial members have
-     * recorded the id of its data directory.
+     * the node from voting until its storage is confirmed. The storage is confirmed once enough of the other initial
+     * members have recorded the id of the node's data directory.
      */
     private BootstrapBarrier wait(int founders, boolean confirmed) {
         List<Founder> members = IntStream.rangeClosed(1, founders)

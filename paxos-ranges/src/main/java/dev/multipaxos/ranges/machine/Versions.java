@@ -49,9 +49,9 @@ final class Versions {
     private final Chains chains;
 
     /**
-     * The queue for garbage collection. Every version that is a deletion or overwrites an older version is in this
-     * queue or in {@code keptDeletions}, which holds the deletions whose removal was postponed by a transfer of keys.
-     * Both queues may also have entries for versions that no longer exist.
+     * The queue for garbage collection. It holds every version that is a deletion or that overwrites an older version,
+     * with one exception. If a transfer of keys has postponed the removal of a deletion, that deletion is in
+     * {@code keptDeletions} instead. Both queues may also have entries for versions that no longer exist.
      */
     private final ExpiryQueue hiding;
 
@@ -135,7 +135,7 @@ final class Versions {
     /**
      * {@return the versions in a non-empty span, in {@link #ORDER}}
      *
-     * @param after if not null, the result starts after this version, whose key must be in the span
+     * @param after if not null, the result starts after this version. The version's key must be in the span
      */
     Iterable<Version> in(Span span, @Nullable Version after) {
         return () -> versionsOf(keysIn(after == null ? span : span.from(after.getKey())), after);

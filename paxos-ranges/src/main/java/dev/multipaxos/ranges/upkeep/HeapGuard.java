@@ -89,8 +89,8 @@ public final class HeapGuard {
 
     /**
      * Proposes the claim to a range. That is possible only if all hosts support format 2 of the requests. A host that
-     * leads no range may not know yet whether they do, and then first asks the directory (the group that maps keys to
-     * ranges).
+     * leads no range may not know yet whether all hosts support that format. In that case, it first asks the directory
+     * (the group that maps keys to ranges).
      */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()

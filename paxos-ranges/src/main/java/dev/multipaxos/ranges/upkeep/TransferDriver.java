@@ -37,7 +37,7 @@ final class TransferDriver {
 
     /**
      * Keys are copied in rounds. Once a round copies fewer bytes than this, or after ROUNDS_MAX rounds, the keys are
-     * sealed, which means that the source range stops accepting writes to them.
+     * sealed: the source range stops accepting writes to them.
      */
     private static final long LAST_ROUND_BYTES = 64 << 10;
 

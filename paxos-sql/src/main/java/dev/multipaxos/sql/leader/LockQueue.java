@@ -83,9 +83,9 @@ final class LockQueue {
     }
 
     /**
-     * {@return the response to a step whose transaction neither holds the lock nor waits for it} This is the failure
-     * that ended the transaction if that is still recorded, and otherwise {@link Step#LOST}, which allows the caller to
-     * replay the transaction.
+     * {@return the response to a step whose transaction neither holds the lock nor waits for it} If the failure that
+     * ended the transaction is still recorded, the response is that failure. Otherwise it is {@link Step#LOST}, which
+     * allows the caller to replay the transaction.
      */
     Response responseToUnknown(Write write) {
         Ended known = ended.get(write.getCaller());

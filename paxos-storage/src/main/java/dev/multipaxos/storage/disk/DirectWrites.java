@@ -60,8 +60,8 @@ final class DirectWrites implements DiskFile {
     /**
      * Opens a file for direct writes.
      *
-     * @param before the file opened previously. If that file has been closed, its buffer is reused, because the
-     *     buffer's memory would otherwise stay allocated until it is garbage-collected
+     * @param before the file opened previously. If that file has been closed, its buffer is reused. Without reuse, the
+     *     buffer would stay allocated until it is garbage-collected
      * @return the file, or null if it cannot be written with direct I/O
      */
     static @Nullable DirectWrites open(Path path, @Nullable DirectWrites before) {

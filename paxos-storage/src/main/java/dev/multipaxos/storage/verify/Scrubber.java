@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Periodically rereads the snapshots and the sealed segments (the segments that are no longer written to), at a limited
- * rate. These files are rarely read, so bit rot in them would otherwise go unnoticed until the data is needed, possibly
- * after the other replicas are lost. Corruption that is found early is repaired from the other replicas.
+ * rate. These files are rarely read. Without the scrubber, bit rot in them would go unnoticed until the data is needed,
+ * and by then the other replicas might be lost. Corruption that is found early is repaired from the other replicas.
  *
  * <p>The scrubber never reads the active segment and does not modify any file. A file that is deleted concurrently does
  * not count as corrupt.

@@ -557,8 +557,8 @@ class CrashEnumerationTest {
         }
 
         /**
-         * Checks that a compaction took effect either for all groups or for none, and only after the records that it
-         * copied were durable.
+         * Checks that a compaction took effect either for all groups or for none. It may take effect only after the
+         * copied records are durable.
          */
         private void checkCompaction(List<Stored> found) {
             assertThat(storage.trimmedUpTo(2)).isZero();

@@ -69,9 +69,9 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     }
 
     /**
-     * Creates a partitioned specification from functions. Lambdas that are passed to this method need no explicit
-     * parameter types if the target type is known, for instance because the result is assigned to a typed variable.
-     * With {@link #partitionedBy}, the lambdas do need explicit types.
+     * Creates a partitioned specification from functions. If the compiler knows the target type, the lambda arguments
+     * need no explicit parameter types. That is the case, for instance, when the result is assigned to a typed
+     * variable. With {@link #partitionedBy}, the lambdas do need explicit types.
      *
      * @param initial the state of every partition before the first command
      * @param step the effect of a command

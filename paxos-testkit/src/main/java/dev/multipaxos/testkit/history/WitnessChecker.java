@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that the log order explains a history. The {@link LinearizabilityChecker} must search for an order, but this
  * checker takes the order from the log. The check therefore costs only a sort, regardless of the number of clients.
- * This checker also detects faults that clients cannot observe. For example, it detects that a command was executed
- * although it was reported as not executed, even if no client has read the command's effect yet.
+ * This checker also detects faults that clients cannot observe. For example, a command may have been executed although
+ * it was reported as not executed. The checker detects this even if no client has read the command's effect yet.
  *
  * <p>The message for each violation begins with the name of the violated property:
  *

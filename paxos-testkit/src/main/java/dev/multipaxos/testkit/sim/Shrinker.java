@@ -70,8 +70,8 @@ final class Shrinker {
     }
 
     /**
-     * {@return whether the same check fails in this run, at the same or an earlier event} If so, this run replaces the
-     * smallest failing run that was found so far.
+     * {@return whether the same check fails in this run, at the same or an earlier event} If so, this run becomes the
+     * smallest known failing run.
      */
     private boolean fails(Reproduction smaller) {
         if (runs == RUNS_MAX || events >= EVENTS_MAX || smaller.equals(best.reproduction())) {

@@ -13,8 +13,8 @@ import dev.multipaxos.wire.catalog.GroupPosition;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when a replica reports itself to a backup as idle, which means that it has not voted after the last slot that
- * it knows to be chosen.
+ * Tests when a replica reports itself to a backup as idle. A replica is idle if it has no vote in any slot beyond the
+ * last slot that it knows to be chosen.
  */
 class PositionReportTest {
     private static final Ballot BALLOT = new Ballot(1, 2);

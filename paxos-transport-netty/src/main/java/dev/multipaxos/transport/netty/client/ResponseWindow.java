@@ -4,10 +4,10 @@ import java.util.function.LongConsumer;
 
 /**
  * Limits how many commands or queries of one group are in flight, so that their responses fit into the
- * {@link ResponseBudget}, the byte limit that all of a client's groups share. The size of a response is predicted from
- * the previous responses. Like TCP's congestion window, the limit on calls adapts with each response. The limit falls
- * if the responses would not fit into the budget, and otherwise may grow by one call. Guarded by the lock on the
- * client's calls.
+ * {@link ResponseBudget}. That budget is a byte limit that all of a client's groups share. The size of a response is
+ * predicted from the previous responses. Like TCP's congestion window, the limit on calls adapts with each response.
+ * The limit falls if the responses would not fit into the budget, and otherwise may grow by one call. Guarded by the
+ * lock on the client's calls.
  */
 final class ResponseWindow {
     /**

@@ -22,8 +22,8 @@ public final class LedgerHost {
     /**
      * Runs a host.
      *
-     * @param arguments the host's id, its new or existing data directory, the rate and the data size of the
-     *     {@link Setup}, and all hosts as {@code id=host:port}
+     * @param arguments the host's id, its new or existing data directory, the values of {@link Setup#rate} and
+     *     {@link Setup#dataBytes}, and all hosts as {@code id=host:port}
      * @throws IOException if standard input cannot be read
      */
     public static void main(String[] arguments) throws IOException {

@@ -120,10 +120,10 @@ final class CatalogLocator implements Locator, Route {
     }
 
     /**
-     * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
-     * of the other calls in flight arrive before the locate response. That response may make those calls fail, for
-     * example because the group was removed. Having seen the refusals, the client can then report that the calls were
-     * not executed.
+     * Selects the host for a locate request. A host that has just refused a call is asked first. If that host also
+     * refuses the other calls in flight, those refusals then arrive before the locate response. That response may make
+     * those calls fail, for example because the group was removed. Having seen the refusals, the client can then report
+     * that the calls were not executed.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {
