@@ -129,8 +129,8 @@ public abstract sealed class PaxosException extends RuntimeException {
          * Creates an exception for an expired session.
          *
          * @param message identifies the session
-         * @param mayHaveBeenApplied whether the command may have been applied; false only if the command was submitted
-         *     exactly once, so that no earlier attempt can have been applied
+         * @param mayHaveBeenApplied whether the command may have been applied. It is false only if the command was
+         *     submitted exactly once, because otherwise an earlier attempt may have been applied
          */
         public SessionExpired(String message, boolean mayHaveBeenApplied) {
             super(message, null);

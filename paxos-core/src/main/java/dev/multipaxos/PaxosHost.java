@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs thousands of groups in one process. Each group has its own log, leader and state machine. The groups share one
- * port, one journal and a few threads, and an idle group sends and writes nothing. The hosts replicate a catalog, which
- * lists the groups and the hosts that run them. A group's commands do not pass through the catalog. See {@code
- * docs/guide/groups.md}.
+ * port, one journal and a few threads. An idle group sends nothing and writes nothing. The hosts replicate a catalog,
+ * which lists the groups and the hosts that run them. A group's commands do not pass through the catalog. See
+ * {@code docs/guide/groups.md}.
  *
  * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. A callback that is chained to a
  * returned future is allowed to block.

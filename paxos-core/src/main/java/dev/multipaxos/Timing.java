@@ -25,9 +25,9 @@ import java.util.List;
  *     serve {@link Consistency#LEASE} reads locally. Zero (the default) disables leases. Any other value must be
  *     between 2 × {@code heartbeat} and {@code election}. The usual choice is {@code election}; a lease of that length
  *     does not slow down failover. Use the same value on every member, because no member grants a lease that is longer
- *     than its own setting. After startup, a member takes no part in elections for this duration, or for the duration
- *     of any leases that it may have granted before it restarted. See {@link #LEASE_MARGIN} and {@link
- *     Consistency#LEASE} for the clock requirements
+ *     than its own setting. After startup, a member takes no part in elections for this duration. If it may have
+ *     granted longer leases before it restarted, it waits for that longer duration instead. See {@link #LEASE_MARGIN}
+ *     and {@link Consistency#LEASE} for the clock requirements
  */
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 
@@ -38,11 +38,11 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
     public static final double LEASE_DRIFT = 0.01;
 
     /**
-     * The fraction of a lease (20%) that the leader does not rely on, because the leader's clock may be slower than the
-     * clock of a member that granted the lease. Leases are safe as long as the rates of any two members' monotonic
-     * clocks differ by no more than this fraction. Time synchronization changes these rates, possibly in opposite
-     * directions on two members. By default, ntpd changes a rate by up to 0.05% and chrony by up to 8.3%. Linux allows
-     * changes of up to 10%.
+     * The fraction of a lease (20%) that the leader does not rely on. This margin is needed because the leader's clock
+     * may be slower than the clock of a member that granted the lease. Leases are safe as long as the rates of any two
+     * members' monotonic clocks differ by no more than this fraction. Time synchronization changes these rates,
+     * possibly in opposite directions on two members. By default, ntpd changes a rate by up to 0.05% and chrony by up
+     * to 8.3%. Linux allows changes of up to 10%.
      */
     public static final double LEASE_MARGIN = 0.2;
 

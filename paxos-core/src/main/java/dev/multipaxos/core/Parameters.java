@@ -17,8 +17,8 @@ package dev.multipaxos.core;
  *     counting the payload and {@link #ENTRY_OVERHEAD_BYTES} per slot
  * @param inFlightBytesMax the maximum total size of the values that a leader has proposed and that are not yet chosen.
  *     One slot may always be in flight, regardless of its size
- * @param retainedBytesMax the maximum total size of the values that stay in memory after they are applied, so that
- *     lagging members can fetch them
+ * @param retainedBytesMax the maximum total size of the values that stay in memory after they are applied. They are
+ *     kept so that lagging members can fetch them
  * @param leaseNanos the lease duration that a leader requests, or 0 to request none
  * @param leaseUseNanos how long a leader relies on a lease: {@code leaseNanos × (1 − ε)}, where ε bounds the difference
  *     between the clock rates of any two members

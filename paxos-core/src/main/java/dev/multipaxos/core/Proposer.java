@@ -258,8 +258,8 @@ final class Proposer {
 
     /**
      * Returns whether this node may propose in the slot. Classic Multi-Paxos checks once, for all slots, that phase 1
-     * is complete. This proposer instead checks for each slot, immediately before proposing, that the promises received
-     * so far suffice for that slot.
+     * is complete. This proposer instead checks each slot immediately before proposing in it: the promises received so
+     * far must suffice for that slot.
      */
     private boolean mayPropose(long slot) {
         Recovery merging = recovery;

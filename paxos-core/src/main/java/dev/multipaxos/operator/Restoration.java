@@ -117,8 +117,8 @@ public final class Restoration implements AutoCloseable {
      * @param keys the decryption keys
      * @param slot the last slot to restore
      * @return the restoration
-     * @throws IOException if the backup cannot be read, is corrupt or does not contain this slot, or a key is missing
-     *     or wrong
+     * @throws IOException if the backup cannot be read, is corrupt or does not contain this slot, or if a key is
+     *     missing or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, long slot) throws IOException {
         return open(backup, slot, UNLIMITED, keys);

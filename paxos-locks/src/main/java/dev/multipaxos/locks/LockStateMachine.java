@@ -20,9 +20,9 @@ import java.util.function.LongSupplier;
  * Keeps locks in memory. Run this state machine alone, or make it a field of your own state machine and pass lock
  * requests to it. See {@code docs/guide/locks.md}.
  *
- * <p>The snapshot is empty until locks are first used, so that an enclosing state machine can still restore the
- * snapshots that it wrote before it had locks. For this to work, the enclosing state machine must write and read the
- * locks last.
+ * <p>The snapshot is empty until locks are first used. A state machine that embeds this one can therefore still restore
+ * its snapshots from before it had locks. For this to work, the embedding state machine must write and read the locks
+ * last.
  */
 public final class LockStateMachine implements StateMachine<byte[], byte[]> {
     /** The codec for both commands and results. */

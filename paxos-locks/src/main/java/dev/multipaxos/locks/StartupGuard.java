@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delays a client's first lock until a replica has been running for the startup delay. A restored cluster does not know
- * the locks that were acquired after its backup, and the holders of those locks need the delay to notice that they have
- * lost them. Thread-safe.
+ * the locks that were acquired after its backup. The delay gives their holders time to notice that the locks are lost.
+ * Thread-safe.
  */
 final class StartupGuard {
     private static final Logger LOG = LoggerFactory.getLogger(Locks.class);

@@ -107,7 +107,7 @@ final class ReferenceDatabase implements AutoCloseable {
         return contents(connection);
     }
 
-    /** {@return the application's schema, and each row with its rowid and the type and bytes of its values} */
+    /** {@return the application's schema and rows} Each row includes its rowid, and each value's type and bytes. */
     static List<String> contents(SqlDatabase member) {
         return member.read(Consistency.LINEARIZABLE, connection -> contents(connection));
     }

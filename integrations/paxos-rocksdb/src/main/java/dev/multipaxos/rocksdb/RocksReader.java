@@ -14,8 +14,8 @@ import org.rocksdb.RocksIterator;
 
 /**
  * Reads the state of a {@link RocksStateMachine}. A reader is either a {@link RocksView} or a {@link RocksTransaction}.
- * Native objects are never exposed to the application. A reader or stream that is used after its command or query has
- * ended therefore throws an {@link IllegalStateException} and cannot crash the process. A column family that
+ * Native objects are never exposed to the application. Using a reader or stream after its command or query has ended
+ * therefore cannot crash the process. Such a call throws an {@link IllegalStateException}. A column family that
  * {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}.
  */
 public abstract sealed class RocksReader permits RocksView, RocksTransaction {

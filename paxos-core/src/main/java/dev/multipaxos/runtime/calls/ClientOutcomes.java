@@ -35,8 +35,8 @@ public final class ClientOutcomes {
 
     /**
      * {@link #flush} queues frames in the event loop's mailbox, and wakes the loop when it has finished. During a long
-     * flush, the loop is also woken whenever this many more bytes have been queued, so that the loop drains the mailbox
-     * before it overflows.
+     * flush, the loop is also woken whenever this many more bytes have been queued. The loop can then drain the mailbox
+     * before the mailbox overflows.
      */
     private static final int WAKE_BYTES = 64 << 10;
 

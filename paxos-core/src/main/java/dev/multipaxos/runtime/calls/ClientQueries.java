@@ -259,8 +259,8 @@ final class ClientQueries {
         }
 
         /**
-         * Opens a view, and passes the query to a query thread. A watch query is registered for changes right away, and
-         * not after it has run, so that it misses no change that happens while it runs.
+         * Opens a view, and passes the query to a query thread. A watch query is registered for changes right away,
+         * before it runs. Otherwise it could miss a change that happens while it runs.
          */
         private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
             if (isEvaluating) {

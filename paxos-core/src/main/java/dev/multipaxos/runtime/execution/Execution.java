@@ -491,9 +491,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Checks that a command can be decoded before it enters the log, because a chosen command that cannot be decoded
-     * would stop every member. A client can send arbitrary bytes, and another member may run a newer version of the
-     * application. Any thread may call this method, just as any thread may call the codec.
+     * Checks that a command can be decoded. The check runs before the command enters the log, because an undecodable
+     * command would stop every member once it was chosen. A client can send arbitrary bytes, and another member may run
+     * a newer version of the application. Any thread may call this method, just as any thread may call the codec.
      *
      * @param node this node's id, for the error message
      * @param payload the encoded command

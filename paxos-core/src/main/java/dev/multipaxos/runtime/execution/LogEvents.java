@@ -78,8 +78,9 @@ public final class LogEvents {
     }
 
     /**
-     * {@return the session id that the state machine sees for a command} If the state machine uses events and the log
-     * has not enabled them yet, the id is 0, because the state machine would not be notified when the session ends.
+     * {@return the session id that the state machine sees for a command} The id is 0 if the state machine uses events
+     * but the log has not enabled them yet. In that case, the state machine would not be notified when the session
+     * ends.
      */
     long visibleSession(long session) {
         return !used || haveBegun() ? session : 0;

@@ -39,9 +39,10 @@ import org.slf4j.event.Level;
 
 /**
  * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
- * adds the host as a member of the catalog, announces that the host has started, reports completed work, upgrades the
- * catalog's format, requests new replicas for groups that have too few or are badly spread over the zones, and removes
- * retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
+ * adds the host as a member of the catalog, announces that the host has started, and reports completed work. It
+ * upgrades the catalog's format and removes retired hosts. It requests new replicas for a group if the group has too
+ * few, or if they are badly spread over the zones. If the catalog's node stops, the host stops. Owned by the host's
+ * event loop.
  */
 final class CatalogDriver implements PooledGroup {
 

@@ -291,8 +291,9 @@ public final class HostCalls {
     }
 
     /**
-     * Returns whether a host has been removed. Normally the catalog's log shows this. If this host is retiring itself,
-     * however, a peer may refuse it as a removed member, and so stop it, before it has read the removal in the log.
+     * Returns whether a host has been removed. Normally the catalog's log shows this. However, a host that is retiring
+     * itself may never read its own removal in the log. A peer may first refuse the host as a removed member, and that
+     * refusal stops the host.
      */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();
@@ -526,8 +527,9 @@ public final class HostCalls {
     }
 
     /**
-     * Counts a call against the budget, and runs the call's steps. The call's future is completed on a callback thread,
-     * so that stages chained by the application never run on the internal threads that complete those steps.
+     * Counts a call against the budget, and runs the call's steps. The call's future is completed on a callback thread.
+     * Stages that the application chains to the future therefore never run on the internal threads that complete the
+     * steps.
      */
     private <T> CompletableFuture<T> admitAndRun(Supplier<CompletableFuture<T>> steps) {
         if (!host.requestBudget().enter(1, 0)) {

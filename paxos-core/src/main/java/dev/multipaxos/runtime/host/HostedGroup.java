@@ -468,8 +468,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * {@return whether the group can skip its periodic visit} A group that is making progress on the fast path
-     * ({@link SlotPath}) runs an ordinary turn here, and skips the visit if it is still on that path afterwards.
+     * {@return whether the group can skip its periodic visit} If the group is making progress on the fast path
+     * ({@link SlotPath}), this method processes the group's pending input. The group skips the visit if it is still on
+     * the fast path afterwards.
      */
     boolean skipsVisit() {
         RunningGroup run = running;

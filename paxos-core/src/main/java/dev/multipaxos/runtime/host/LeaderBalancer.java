@@ -59,8 +59,8 @@ final class LeaderBalancer {
     private static final long PINNED_NANOS = 600_000_000_000L;
 
     /**
-     * The load that a host reports while it is drained, which means that an operator has asked it to lead no groups. No
-     * host transfers leadership to a host with this load.
+     * The load that a host reports while it is drained. A host is drained if an operator has asked it to lead no
+     * groups. No host transfers leadership to a host with this load.
      */
     private static final long DRAINED_LOAD = 1L << 52;
 

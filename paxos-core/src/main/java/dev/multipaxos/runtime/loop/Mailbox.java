@@ -176,8 +176,8 @@ public final class Mailbox<L> {
     }
 
     /**
-     * Adds a response without waking the loop. If the limit is reached, the client with the most queued bytes loses its
-     * connection and its queued responses, so that one client's load does not penalize the others.
+     * Adds a response without waking the loop. If the queued responses reach their size limit, the client with the most
+     * queued bytes loses its connection and its queued responses. One client's load thus does not penalize the others.
      *
      * @param reply the response
      * @param lost creates the event that closes a connection

@@ -267,8 +267,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * If this node is the leader, tries briefly to transfer leadership before closing, so that the cluster need not
-     * wait for an election timeout.
+     * Tries briefly to transfer leadership before closing, if this node is the leader. A transfer spares the cluster
+     * the wait for an election timeout.
      */
     private void transferBeforeClose() {
         boolean leads =

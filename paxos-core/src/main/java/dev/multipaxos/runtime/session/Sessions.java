@@ -148,7 +148,7 @@ public final class Sessions {
 
     /**
      * {@return the sessions that a leader renews after an outage, least recently used first} A session is omitted once
-     * its client has been inactive for a full timeout while the cluster was available, so that repeated outages cannot
+     * its client has been inactive for a full timeout while the cluster was available. Otherwise repeated outages could
      * keep the session open.
      */
     public List<Long> renewableIds() {

@@ -79,7 +79,7 @@ final class StoreCheck {
         this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
         // A sole initial member may bootstrap with a store that already has data, unless that data comes from another
         // cluster. The library keeps its own entries, such as sessions, in the store. If a store reports a slot but
-        // contains none of these entries, the application assigned that slot itself, so the data does not come from
+        // contains none of these entries, the application assigned that slot itself. Such data does not come from
         // another cluster's log.
         this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;

@@ -28,8 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes the commands, responses and state of the catalog, the group that lists all groups and their
- * replicas. Stateless and thread-safe.
+ * Encodes and decodes the commands, responses and state of the catalog. The catalog is the group that lists all groups
+ * and their replicas. Stateless and thread-safe.
  */
 public final class CatalogCodec {
 

@@ -19,8 +19,8 @@ public sealed interface CatalogCommand {
      * Creates a group with this name on {@code replicas} hosts.
      *
      * @param isDefault whether the application has not specified a number of replicas. In that case, {@code replicas}
-     *     is the default number, or the number of hosts if that is lower, and the group grows when hosts join. Format 1
-     *     of the catalog ignores this field
+     *     is the lower of the default number and the number of hosts. The group then grows when hosts join. Format 1 of
+     *     the catalog ignores this field
      * @param seed identifies the backup data that the group starts with, if any. Such data requires format 2
      */
     record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault, GroupEntry.Seed seed)

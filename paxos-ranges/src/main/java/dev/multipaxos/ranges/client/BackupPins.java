@@ -88,8 +88,8 @@ public final class BackupPins {
 
     /**
      * Pins all ranges, and then chooses the backup's timestamp, which is the highest clock value that any range has
-     * reported. However wrong the hosts' clocks are, that value is at least the timestamp of every pin, and of every
-     * commit that was acknowledged before this call.
+     * reported. No pin has a higher timestamp, and neither does any commit that was acknowledged before this call. This
+     * is true even if the hosts' clocks are wrong.
      *
      * @return the ranges with their spans of keys, in key order
      */
@@ -146,7 +146,7 @@ public final class BackupPins {
 
     /**
      * Finds the ranges that have keys or are receiving keys in a transfer (a split or merge). The transfers are read
-     * before the list of ranges, so that a transfer that ends between the two reads is not missed.
+     * before the list of ranges. In the opposite order, a transfer that ends between the two reads could be missed.
      */
     private CompletableFuture<Void> lookUpOwners() {
         return admin.transfers()

@@ -16,9 +16,9 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /**
- * Describes a table's key and the layout of its row images, and builds the SQL that reads, writes and deletes its rows.
- * A row's image is the values of its stored columns, with the rowid if there is one. The leader and all members derive
- * the same shape.
+ * Describes a table's key and the layout of its row images. Also builds the SQL that reads, writes and deletes the
+ * table's rows. A row's image is the values of its stored columns, with the rowid if there is one. The leader and all
+ * members derive the same shape.
  */
 final class TableShape {
     private static final List<String> ROWID_NAMES = List.of("rowid", "_rowid_", "oid");

@@ -37,8 +37,8 @@ public final class WalFile {
 
     /**
      * Writes the file's content again, so that the next fsync covers all of it. If an fsync failed before this process
-     * started, the operating system may cache pages that it has not stored and will not try to store again. The caller
-     * must hold SQLite's write lock.
+     * started, the operating system's cache may hold pages that never reached the disk. The operating system will not
+     * retry writing them. The caller must hold SQLite's write lock.
      */
     public static void rewrite(Path database) throws IOException {
         if (bytes(database) == 0) {

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code RESERVE}, which is filled with zeros to occupy disk space so that no other program can take that
- * space. On a full disk, the file is renamed and becomes the next segment. The reserve is also shortened to free space
- * whenever a small metadata file could not be replaced otherwise.
+ * The file {@code RESERVE}, which sets disk space aside. The file is filled with zeros so that no other program can
+ * take that space. On a full disk, the file is renamed and becomes the next segment. The reserve is also shortened to
+ * free space whenever a small metadata file could not be replaced otherwise.
  *
  * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
  * only a minimal reserve is created at startup. {@link SegmentPreallocator} extends the reserve to full size when the

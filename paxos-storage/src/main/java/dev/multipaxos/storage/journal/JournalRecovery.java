@@ -273,8 +273,9 @@ public final class JournalRecovery {
     }
 
     /**
-     * Fails if a batch's boot count (the number of the run that wrote it) is so high that the manifest must be an old
-     * copy. Opening the directory has already scanned for boot counts, but that scan may have missed this batch.
+     * Fails if a batch's boot count is so high that the manifest must be an old copy. The boot count is the number of
+     * the run that wrote the batch. Opening the directory has already scanned for boot counts, but that scan may have
+     * missed this batch.
      */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {

@@ -22,9 +22,9 @@ import java.util.function.Consumer;
  *
  * <p>A peer that restarts remembers only part of what it had observed about another node's disk. The simulation
  * therefore uses a copy of a disk only when the copy is old enough for the peers to detect it from their durable
- * records. Even so, a copy may be admitted in two cases: it has restarted so often that its boot count (number of
- * starts) no longer looks old, or it meets a peer whose disk has lost those records. The simulated operator then stops
- * the copy before the copy sends any message.
+ * records. Even so, a copy may be admitted in two cases. In the first, the copy has restarted so often that its boot
+ * count (number of starts) no longer looks old. In the second, it meets a peer whose disk has lost those records. In
+ * both cases, the simulated operator stops the copy before the copy sends any message.
  */
 final class ImpostorFaults {
 

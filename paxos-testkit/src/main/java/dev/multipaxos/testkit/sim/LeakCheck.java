@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Detects leaks in an idle node: calls that never complete, bytes that are never released, and entries for departed
  * peers or clients. Each scan walks the node's object graph by reflection. Work in progress comes and goes, so a field
  * counts as a leak only if it is non-zero or non-empty in every scan. {@link LeakCheckExclusions} lists the exempt
- * fields. A new field must therefore either become zero or empty in an idle node, or be listed and explained in that
- * class.
+ * fields. A new field must therefore either become zero or empty in an idle node, or be listed and explained in
+ * {@code LeakCheckExclusions}.
  */
 final class LeakCheck {
 

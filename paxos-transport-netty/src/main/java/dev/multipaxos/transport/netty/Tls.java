@@ -103,8 +103,8 @@ public final class Tls {
      *     entry may be {@code multipaxos://CLUSTER}. A process with a machine certificate then also accepts the
      *     {@code multipaxos://} certificates of that cluster's nodes and clients
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or if it covers a whole client pattern, so that those
-     *     clients could act as members
+     * @throws IllegalArgumentException if a pattern is malformed, or if it covers a whole client pattern. Such a
+     *     pattern would let those clients act as members
      */
     public Tls withMembers(String... namePatterns) {
         Tls changed = copied();

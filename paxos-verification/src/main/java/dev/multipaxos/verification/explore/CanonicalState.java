@@ -86,9 +86,9 @@ record CanonicalState(
 
     /**
      * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
-     * restart. Once the node can neither send a promise nor restart, such a vote is dropped, except that its value is
-     * kept if the value is known to be chosen. The disk's record that a slot is chosen matters only if the node can
-     * still restart.
+     * restart. Once the node can neither send a promise nor restart, such a vote is dropped. If its value is known to
+     * be chosen, the value is kept without the ballot. The disk's record that a slot is chosen matters only if the node
+     * can still restart.
      */
     private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
         boolean onDisk = (prospects & DISK) != 0;

@@ -264,8 +264,8 @@ final class Explorer {
 
     /**
      * Returns whether stepping down must be explored as a separate step. Usually it need not be, because a leader that
-     * takes no further step is equivalent to one that has stepped down. That does not hold if the leader may have to
-     * propose later, after it learns a chosen value or after its sync completes.
+     * takes no further step is equivalent to one that has stepped down. The two are not equivalent if the leader may
+     * have to propose later. That can happen after it learns a chosen value, or after its sync completes.
      */
     private boolean steppingDownMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();

@@ -12,9 +12,9 @@ import java.util.function.IntPredicate;
 /**
  * The votes for one slot that ever became durable on any node's disk. Votes that were later replaced are included,
  * because a value is chosen once a quorum <i>has voted</i> for it at one ballot. Each set of votes is represented by an
- * id, and id 0 is the empty set. Two kinds of votes can no longer matter and are dropped: votes for the value that is
- * already chosen, and votes at a ballot that can no longer reach a quorum because too many nodes have promised a higher
- * ballot.
+ * id, and id 0 is the empty set. Two kinds of votes can no longer matter and are dropped. The first kind is a vote for
+ * the value that is already chosen. The second is a vote whose ballot can no longer reach a quorum, because too many
+ * nodes have promised a higher ballot.
  */
 final class Votes {
 

@@ -10,8 +10,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's pending membership calls. A leader forgets a change request that is not repeated, so the request is resent
- * periodically until the change has taken effect or can no longer take effect.
+ * A client's pending membership calls. A leader forgets a request for a membership change unless the request is
+ * repeated. The client therefore resends it periodically, until the change has taken effect or can no longer take
+ * effect.
  *
  * Owned by one event loop.
  */
