@@ -127,8 +127,8 @@ public final class ReadBuffer {
             }
             end += length;
         }
-        long words = (end - first) / Long.BYTES;
-        return from + words * Long.BYTES;
+        int zeroBytes = end - first;
+        return from + zeroBytes - zeroBytes % Long.BYTES;
     }
 
     /** Rethrows the most recent read error, unless the unreadable page lies entirely before the given offset. */
