@@ -4,7 +4,7 @@
 #   ./run.sh limits [seconds]
 #   ./run.sh [--what=load|sweep|cold|catchup|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
 #   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
-#   ./run.sh publish | report
+#   ./run.sh publish | soak | report
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
@@ -34,10 +34,13 @@ case "${1:-}" in
         run failures --what=failover --rounds=3 --window=7 etcd:connect=any
         run failures --what=recovery --rounds=2 --count=500000 paxos paxos:direct=false paxos:cds=true
         run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded paxos:direct=false@embedded
-        run soak --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=w512 paxos
         cp $out/*.txt published/
         sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
         exec ./run.sh report ;;
+    soak) # counts the elections during 30 minutes of load; other work may run meanwhile
+        rm -f target/soak.txt
+        ./run.sh --results=target/soak.txt --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=o10000 paxos
+        exec cp target/soak.txt published/ ;;
     report) set -- report published ../../docs/performance.md ;;
     compare) shift # longer comparisons with more systems and settings; the machine must be otherwise idle
         part=${1:-}

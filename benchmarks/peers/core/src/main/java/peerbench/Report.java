@@ -133,9 +133,9 @@ final class Report {
     }
 
     private List<String> soak() throws IOException {
-        Rounds soak = rounds("soak", REMOTE, "w512");
+        Rounds soak = rounds("soak", REMOTE, "o10000");
         return List.of(format(
-                "In 30 minutes at full load (%,.0f writes), the first election was followed by %.0f further ballots.",
+                "In 30 minutes with %,.0f writes, the number of ballots after the first election was **%.0f**.",
                 soak.median(key("n")), soak.median(key("term")) - 1));
     }
 
