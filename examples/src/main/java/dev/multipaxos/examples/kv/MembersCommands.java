@@ -128,7 +128,7 @@ final class MembersCommands implements Callable<Integer> {
         }
     }
 
-    @Command(name = "add", description = "Adds servers that were started with --join as members.")
+    @Command(name = "add", description = "Adds members. Start each new server with --join first.")
     static final class Add implements Callable<Integer> {
         @Mixin
         private Change change;

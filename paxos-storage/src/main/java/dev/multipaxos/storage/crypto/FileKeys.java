@@ -9,9 +9,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which keys each segment and snapshot uses, from the creation of the file until it is deleted. A snapshot is
- * recorded under its temporary name, because that name stays the same for the snapshot's whole life. The actual file
- * name changes with the snapshot's verification state ({@code SnapshotName.Kind}). Thread-safe.
+ * Records which keys each segment and snapshot uses, from the creation of the file until it is deleted. A snapshot's
+ * file is renamed when its verification state ({@code SnapshotName.Kind}) changes. This class therefore always
+ * identifies a snapshot by the name that its file had while it was being written ({@code SnapshotName.unfinishedFile}).
+ * Thread-safe.
  */
 public final class FileKeys {
 

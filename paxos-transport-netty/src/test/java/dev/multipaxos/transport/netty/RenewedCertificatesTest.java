@@ -125,8 +125,9 @@ class RenewedCertificatesTest extends LeakChecked {
             awaitWarning(one, "cert.pem ends in the middle of a block");
             Files.writeString(file, content);
             awaitWarning(one, "the key does not belong to the certificate");
-            // The files are replaced one at a time, and a temporary mix of old and new files could be valid. The
-            // renewed key is therefore not written until the last step, where the renewal should succeed.
+            // The files are replaced one at a time, and the node may read them at any moment. If it found the renewed
+            // key together with the renewed certificate, it would start using that valid pair too early. The renewed
+            // key is therefore not written until the last step, where the renewal should succeed.
             new Authority("another authority").sign(ONE).files(files, authority);
             awaitWarning(one, "peers would reject the certificate, because the certificate of CN=of " + ONE);
             authority.sign("multipaxos://stock/node/1").files(files, authority);
