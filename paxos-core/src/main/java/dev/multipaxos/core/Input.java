@@ -185,9 +185,9 @@ public sealed interface Input {
     record MayGrantLeases(long nanosMax) implements Input {}
 
     /**
-     * The driver (the code that runs the replica) knows that there is no leader, without waiting for the election
-     * timeout: the leader's process has ended, or the cluster is new. The replica no longer refuses pre-votes on
-     * account of a previous leader. A node that is not a follower ignores this input.
+     * The driver (the code that runs the replica) has detected that the leader is gone, without waiting for the
+     * election timeout. From now on, the replica no longer refuses pre-votes on account of that leader. A node that is
+     * not a follower ignores this input.
      *
      * @param campaigns whether the replica requests pre-votes immediately, instead of letting other members campaign
      *     first

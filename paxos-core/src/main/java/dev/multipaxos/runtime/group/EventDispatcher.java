@@ -255,7 +255,6 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             }
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
-            leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
             parts.addresses().lost(peer.node());
@@ -276,7 +275,6 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.handshake().pinned(peer);
         } else if (record instanceof BootstrapConfirmedRecord) {
             parts.founding().confirmed();
-            parts.failover().onBootstrapped();
         } else if (record instanceof LeaseLimit limit) {
             parts.driver().handle(new Input.MayGrantLeases(limit.nanos()));
         }

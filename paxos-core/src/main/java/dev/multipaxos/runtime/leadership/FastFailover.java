@@ -15,7 +15,7 @@ import org.slf4j.Logger;
  * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
  * ended. A follower normally refuses pre-votes while it has a leader. Every follower that gets the report stops
  * refusing them, but only one follower campaigns, so that candidates do not compete. If that follower does not win, the
- * election timeout applies as usual. A new cluster elects its first leader in the same way.
+ * election timeout applies as usual.
  *
  * <p>A wrong report cannot depose a working leader, because the members that still hear from the leader refuse the
  * pre-vote. A member that has granted a lease refuses until the lease expires. Owned by the event loop.
@@ -45,17 +45,6 @@ public final class FastFailover {
         // A promise to another member shows that an election or a leadership transfer has already begun.
         boolean hasCandidate = replica.promised().node() != node;
         driver.handle(new Input.LeaderLost(!hasCandidate && firstCandidate(replica) == replica.self()));
-    }
-
-    /**
-     * Handles the end of this node's wait for the other initial members. All members of a new cluster end that wait at
-     * about the same time, so their randomized timeouts would often produce competing candidates.
-     */
-    public void onBootstrapped() {
-        Replica replica = driver.replica();
-        if (firstCandidate(replica) == replica.self()) {
-            driver.handle(new Input.LeaderLost(true));
-        }
     }
 
     /** Returns the member with the highest priority that is reachable and able to lead. The lowest id breaks a tie. */

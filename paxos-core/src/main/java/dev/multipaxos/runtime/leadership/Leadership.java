@@ -159,14 +159,6 @@ public final class Leadership implements PendingProposals.Target {
         return leading;
     }
 
-    /** Resends pending commands and reads on a new connection to the leader, as the old one may have lost them. */
-    public void onConnected(int node) {
-        if (node == leader && !leading) {
-            parts.proposals().sendAgain();
-            parts.reads().leaderChanged();
-        }
-    }
-
     /** Resends the forwarded commands that the leader has not handled in time. */
     public void retry() {
         if (!leading) {

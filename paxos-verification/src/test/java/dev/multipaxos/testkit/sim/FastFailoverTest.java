@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how followers react when the transport reports that a member's process has exited. If that member was the
- * leader, the follower with the lower id campaigns without waiting for the election timeout. So does the member
- * with the lowest id in a new cluster.
+ * leader, the follower with the lower id campaigns without waiting for the election timeout.
  */
 class FastFailoverTest {
     private static final Duration LONG = Duration.ofSeconds(60);
@@ -40,16 +39,6 @@ class FastFailoverTest {
     private void reportExit(int node, int to) throws Exception {
         cluster.member(to).receiver().onPeerExited(node);
         cluster.settle();
-    }
-
-    @Test
-    void a_new_cluster_elects_its_first_candidate_without_waiting_for_the_timeout() throws Exception {
-        SteppedCluster fresh = new SteppedCluster();
-
-        fresh.pass(Duration.ofSeconds(1)); // one heartbeat interval, and a quarter of the election timeout
-
-        assertThat(fresh.member(1).node.replica().isLeader()).isTrue();
-        assertThat(fresh.member(3).node.replica().promised()).isEqualTo(new Ballot(1, 1));
     }
 
     @Test
