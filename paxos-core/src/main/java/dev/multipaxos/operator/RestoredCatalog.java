@@ -27,9 +27,9 @@ import java.util.stream.Collectors;
  * the ids and zones of the old hosts, each group keeps its hosts. Otherwise the replicas are spread over the zones, and
  * then evenly over the hosts.
  *
- * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get ids that the old
- * cluster had not used. A state machine's own store (its database) is named after such an id. With a reused id, a new
- * store could get the same name as a store that the old cluster left behind.
+ * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get new ids, because a
+ * state machine's database is named after such an id. With a reused id, a new database could get the same name as one
+ * that the old cluster left behind.
  */
 final class RestoredCatalog {
     private final SnapshotPart.Header old;

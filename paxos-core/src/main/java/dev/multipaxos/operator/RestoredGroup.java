@@ -3,7 +3,7 @@ package dev.multipaxos.operator;
 import java.time.Instant;
 
 /**
- * Describes what a {@link Restoration} of hosts does with one group.
+ * Describes the outcome for one group when a {@link Restoration} restores a cluster of hosts.
  *
  * @param name the group's name
  * @param type the name of the group's type

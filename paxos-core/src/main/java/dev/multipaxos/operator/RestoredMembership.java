@@ -41,8 +41,8 @@ final class RestoredMembership implements RestoreSource.Visitor {
                 .map(voter -> new Member(voter.node(), "", voter.zone()))
                 .toList();
         Quorums quorums = configuration.quorums();
-        // If the application specified the quorums explicitly, keep them even if they are majorities. Omitting them
-        // would produce a different bootstrap configuration.
+        // If the application specified the quorums explicitly, keep them even if they are majorities. Otherwise the
+        // bootstrap configuration would change.
         boolean wasNamed = register.version() == 0 && founding.quorumSystem().equals("flexible");
         return wasNamed || !quorums.equals(Quorums.majority(quorums.voters()))
                 ? Membership.of(members).withQuorums(quorums.phase1(), quorums.phase2())

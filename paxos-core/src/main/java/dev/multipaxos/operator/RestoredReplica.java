@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the replica of one group to the storage of a new host, and closes the group's sessions if that is wanted. */
+/** Writes the replica of one group to the storage of a new host, and optionally closes the group's sessions. */
 final class RestoredReplica implements HostSource.Destination, AutoCloseable {
     private final DurableStorage storage;
     private final HistoryWriter writer;

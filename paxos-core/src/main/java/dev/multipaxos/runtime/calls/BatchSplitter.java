@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds received commands after they have been validated and split into pieces. Each piece consists of whole commands
- * and fits into a batch. The pieces normally share the memory of the received frame. If most of the frame's bytes are
- * rejected, the pieces are copied instead, so that a few accepted bytes do not keep a large frame in memory.
+ * and fits into a batch. The pieces normally share the memory of the network frame in which the commands arrived. If
+ * most of the frame's bytes are rejected, the pieces are copied instead, so that a few accepted bytes do not keep a
+ * large frame in memory.
  *
  * @param pieces the pieces; each is within the size limit or holds a single command
  * @param count the number of commands in all pieces

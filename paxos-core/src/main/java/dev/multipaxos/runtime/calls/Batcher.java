@@ -213,8 +213,8 @@ public final class Batcher {
     }
 
     /**
-     * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if the calls for
-     * all those commands have already ended.
+     * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if every queued
+     * command belongs to a call that has already ended.
      */
     private Bytes close(long nowNanos) {
         List<Chunk> closing = new ArrayList<>(Math.min(waiting.size(), CHUNKS_EXPECTED_MAX));

@@ -352,7 +352,7 @@ final class ClientQueries {
         }
 
         /**
-         * Registers the query to run again after a change, because the client already has the current result.
+         * Registers the query to run again after a change. Called when the client already has the current result.
          */
         private void wait(Bytes asked) {
             if (!waits) {

@@ -354,7 +354,7 @@ public final class ClientService {
     }
 
     /**
-     * Sets whether commands are rejected because the disk is full. Called before the waiting commands are dropped.
+     * Sets whether commands are rejected because the disk is full. Called before the batcher drops its commands.
      *
      * @param diskProblem the reason for rejecting commands; empty if they are accepted
      */

@@ -59,14 +59,14 @@ public final class CommandAdmission<C> {
     }
 
     /**
-     * {@return a validator for a client's frame; it calls {@code admit} for each command that {@code first} accepts}
+     * {@return a validator for a client's commands; it calls {@code admit} for each one that {@code first} accepts}
      */
     BatchSplitter.CommandValidator forClient(String name, BatchSplitter.CommandValidator first) {
         return isEnabled() ? new Validator(new Sender(0, name), first) : first;
     }
 
     /**
-     * {@return a validator for a forwarded frame; it calls {@code admit} for each command that {@code first} accepts}
+     * {@return a validator for forwarded commands; it calls {@code admit} for each one that {@code first} accepts}
      */
     BatchSplitter.CommandValidator forMember(int member, BatchSplitter.CommandValidator first) {
         return isEnabled() ? new Validator(sender(member), first) : first;

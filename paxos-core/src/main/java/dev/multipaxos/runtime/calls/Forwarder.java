@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Forwards commands from a follower to the leader. The commands are batched into frames. A node that receives a
- * forwarded frame never forwards it again. The follower learns the outcome by executing the log. Owned by the event
- * loop.
+ * Forwards commands from a follower to the leader. The commands are batched into network messages (frames). The
+ * receiver of a frame never forwards it to another node. The follower learns the outcome by executing the log. Owned by
+ * the event loop.
  */
 public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);

@@ -195,7 +195,7 @@ public final class PendingProposals {
         }
     }
 
-    /** If a command was deferred, resends all pending commands as soon as the calls before that command have ended. */
+    /** Resends all pending commands if one was deferred and every call with a lower sequence number has ended. */
     private void resendDeferred() {
         if (firstDeferred != 0 && session.floor() >= firstDeferred) {
             firstDeferred = 0;
@@ -288,8 +288,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Handles a forwarded frame that was refused before its commands entered a slot. If a call's command was submitted
-     * only in that frame, the call counts as never sent.
+     * Handles the refusal of a message that forwarded commands to the leader. Those commands did not enter a slot, so a
+     * command that was sent only in that message counts as never sent.
      */
     public void forwardRefused(long id, long againNanos) {
         session.forEach(call -> {

@@ -341,7 +341,9 @@ public final class PendingReads {
         renews = true;
     }
 
-    /** Enforces the deadline of a task that waits for something other than a read index, and fails it on shutdown. */
+    /**
+     * Tracks a task that waits for something other than a read index. The task fails at its deadline or on shutdown.
+     */
     public void hold(ReadTask task) {
         ready.add(task);
     }

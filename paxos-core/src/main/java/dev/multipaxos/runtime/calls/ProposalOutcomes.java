@@ -67,9 +67,9 @@ public final class ProposalOutcomes {
     }
 
     /**
-     * Marks the calls that are pending when this node skips slots by installing a snapshot. The command of such a call
-     * may have been executed in a skipped slot, and its result may not have been retained. Later calls are not
-     * affected, because the snapshot is older than their commands.
+     * Tells each pending call that this node has skipped slots by installing a snapshot. The command of such a call may
+     * have been executed in a skipped slot, and its result may not have been retained. Later calls are not affected,
+     * because the snapshot is older than their commands.
      */
     void skipped() {
         session.forEachUnordered(ProposeCall::slotsSkipped);

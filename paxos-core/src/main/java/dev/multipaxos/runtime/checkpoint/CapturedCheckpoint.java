@@ -55,8 +55,8 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
     }
 
     /**
-     * Hashes the files and then lets the storage engine verify them. In this order, a successful verification also
-     * shows that the files were intact when they were hashed.
+     * Hashes the files and then lets the storage engine verify them. If the engine finds no corruption, that also
+     * proves that the files were intact when they were hashed.
      */
     private CheckpointManifest scan(List<Integer> checksums, BooleanSupplier isAbandoned) throws IOException {
         List<Item> items = new ArrayList<>();

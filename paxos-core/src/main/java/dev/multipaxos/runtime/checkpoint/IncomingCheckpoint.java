@@ -217,7 +217,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         onEnd.accept(null);
     }
 
-    /** Deletes the files, because they may have filled the disk, and cannot be trusted after a failed fsync. */
+    /** Deletes the files. They may have filled the disk, and they cannot be trusted after a failed fsync. */
     private StoreFailedException failed(IOException cause) {
         layout.delete();
         return new StoreFailedException(

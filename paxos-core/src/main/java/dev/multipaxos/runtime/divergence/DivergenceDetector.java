@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects replica divergence by comparing the members' digests, which are hashes of their results and state
- * ({@code docs/decisions/0043-copies-that-differ.md}). A member stops only if its digest differs from the digest of a
- * majority. Each member decides for itself whether to stop. When it sees that another member has diverged, it only
- * reports the divergence. Owned by the event loop.
+ * Detects replica divergence by comparing the members' digests, which are hashes of their results and state ({@code
+ * docs/decisions/0043-copies-that-differ.md}). A member stops only if its digest differs from the digest of a majority.
+ * Each member decides for itself whether to stop. If another member has diverged, this class only reports the
+ * divergence. Owned by the event loop.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);
@@ -107,7 +107,7 @@ public final class DivergenceDetector {
     private final long timeoutNanos;
     private final Context context;
     private final TreeMap<Long, Round> rounds = new TreeMap<>(); // keyed by the last slot of the interval
-    // the kinds of digest on which this node has agreed with a majority in this run
+    // the kinds of digest on which this node has agreed with a majority since its last start or restore
     private final Set<Part> agreed = EnumSet.noneOf(Part.class);
     // when each disagreement was last logged; the key describes which members disagree
     private final Map<String, Long> reportedNanos = new HashMap<>();
@@ -137,9 +137,9 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Called after a snapshot is restored. A digest that differs from the majority's stops this node only if an earlier
-     * digest of this node matched the majority's. This method forgets such earlier matches, because a restore, like a
-     * restart, may change the order in which the same state is encoded.
+     * Called after a snapshot is restored. A disagreement with the majority stops this node only if the node has agreed
+     * with the majority before. This method forgets those earlier agreements, because a restore, like a restart, may
+     * change the order in which the same state is encoded.
      */
     public void restored() {
         agreed.clear();

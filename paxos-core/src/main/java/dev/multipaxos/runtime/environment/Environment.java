@@ -32,7 +32,7 @@ public interface Environment {
     NodeListener listener();
 
     /**
-     * {@return the executor of the stages that the application chains to its calls} Called once.
+     * {@return the executor of the callbacks that the application attaches to the futures of its calls} Called once.
      *
      * @param apply the job that runs the member's state machine
      * @param snapshots the job that writes the member's snapshots
@@ -89,7 +89,7 @@ public interface Environment {
      */
     boolean isBehind(long ownApplyBytes);
 
-    /** {@return whether the member must hold back its proposals for a backup} Event loop only. */
+    /** {@return whether the member must pause proposing because of a backup} Event loop only. */
     boolean isPaused(long nowNanos);
 
     /** {@return the port on which the process listens; 0 before it listens} */

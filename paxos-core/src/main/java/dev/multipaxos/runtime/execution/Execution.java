@@ -186,7 +186,7 @@ public final class Execution<C, R> implements SlotExecution {
         return durable == null ? 0 : durable.durableSlot();
     }
 
-    /** {@return the flush that the store has started; null if the library cannot flush the store} */
+    /** Starts a flush of the store, and returns its future; null if the library cannot flush the store. */
     @Nullable
     CompletableFuture<?> requestFlush() {
         try {
@@ -457,7 +457,7 @@ public final class Execution<C, R> implements SlotExecution {
         restore(header, in, null);
     }
 
-    /** Restores a snapshot. If {@code files} is not null, the state machine installs that checkpoint. */
+    /** Restores a snapshot. If {@code files} is not null, the state machine installs those files. */
     void restore(SnapshotPart.Header header, InputStream in, @Nullable Path files) throws IOException {
         sessions.restore(header, in);
         levels.raise("The snapshot of slot " + header.slot(), header.levels());

@@ -33,8 +33,8 @@ final class ResponseEncoder<R> {
     /**
      * The stack size for retrying an encoding that overflowed the stack. The maximum recursion depth depends on the
      * stack size and on JIT compilation, so one member may fail where another succeeds. The retry on a large stack
-     * gives all members the same outcome. A result that is merely deep is encoded on every member. A result that
-     * overflows even this stack, for example because it contains a cycle, fails on every member.
+     * gives all members the same outcome. A deeply nested result that fits this stack is encoded on every member. A
+     * result that overflows even this stack, for example because it contains a cycle, fails on every member.
      */
     private static final long LARGE_STACK_BYTES = 64L << 20;
 

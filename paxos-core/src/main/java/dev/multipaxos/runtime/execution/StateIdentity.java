@@ -12,9 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the cluster that the applied state belongs to, and records that cluster in the store of a durable state
- * machine. This record, called the binding, also identifies the node's data directory. Owned by the thread that applies
- * the log; any thread may read {@link #instanceId}.
+ * Tracks which cluster the applied state belongs to, and writes the cluster's id to a durable state machine's store.
+ * This record, called the binding, also identifies the node's data directory. Owned by the thread that applies the log;
+ * any thread may read {@link #instanceId}.
  */
 public final class StateIdentity {
 

@@ -233,9 +233,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
             throw refused;
         }
-        // Record the refusal durably. Peers recognize a stale copy of a data directory because it holds less data than
-        // they have seen in the original. Each start adds data to the copy. If the node could keep starting, the copy
-        // would eventually hold enough data for the peers to accept it.
+        // Record the refusal durably. Peers detect a stale copy of a data directory because the copy holds less data
+        // than the original did. Each start adds data to the copy. If the node could keep starting, the copy would
+        // eventually hold enough data for the peers to accept it.
         parts.storage().refuse(refused);
     }
 

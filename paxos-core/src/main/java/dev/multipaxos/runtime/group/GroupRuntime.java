@@ -325,7 +325,7 @@ public final class GroupRuntime<C, R> {
         return snapshot(false);
     }
 
-    /** Takes a snapshot. If it finishes a key rotation, the log is trimmed up to the snapshot. */
+    /** Takes a snapshot. If {@code finishesKeyRotation} is true, also trims the log up to the snapshot. */
     public CompletableFuture<Long> snapshot(boolean finishesKeyRotation) {
         if (!requestBudget.enter(1, 0)) {
             return refused(overloaded());
@@ -531,8 +531,8 @@ public final class GroupRuntime<C, R> {
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
         // Record in the journal up to which slot the log is chosen. The change feed reads commands from the votes in
-        // the journal, and only the votes up to that slot are known to hold chosen values. With an outdated record, the
-        // node could restart from a snapshot or store at a later slot, and could not trust the votes in between.
+        // the journal, and only the votes up to that slot are known to hold chosen values. If the node restarted from a
+        // state that is newer than the recorded slot, the feed could not use the votes in between.
         if (hasCursors()
                 && Objects.requireNonNull(ending.get()).cause() == null
                 && !replica().isRebuilding()) {

@@ -283,8 +283,8 @@ final class PeerMessageDispatcher implements PeerFrames {
             leadership.leadershipTransfers().onHandOver(from, wanted);
         } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
             leadership.leadershipTransfers().onRefused(from, refused);
-            // A PinRequest asks whether this node has durably recorded the peer's storage id. It has, or it would not
-            // have accepted the frame.
+            // A PinRequest asks whether this node has durably recorded the peer's storage id. The answer is always yes,
+            // because the frame would otherwise have been rejected.
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
             parts.outbox().send(from, new ControlMessage.PinReply(envelope.storageId()));
         } else if (controlMessage instanceof ControlMessage.PinReply reply

@@ -80,8 +80,8 @@ public interface Wiring {
     }
 
     /**
-     * Returns the storage id of an initial member. A membership change needs this id, and the leader uses this method
-     * if the member has not contacted it since the leader started.
+     * Returns the storage id of an initial member. The leader needs this id for a membership change, and calls this
+     * method if no message from that member has arrived since the leader started.
      *
      * @param node the initial member
      * @return the storage id that the member wrote into the log, or 0 if it has written none. A member can write its id
@@ -91,7 +91,7 @@ public interface Wiring {
         return 0;
     }
 
-    /** {@return whether a host's catalog must hold back its proposals for a backup} Event loop only. */
+    /** {@return whether a host's catalog must pause proposing because of a backup} Event loop only. */
     default boolean isPaused(long nowNanos) {
         return false;
     }

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.slf4j.event.Level;
 
 /**
- * Runs work that calls the application's authorizer on the threads that validate commands, because an authorizer must
- * not delay the loop. Owned by the loop.
+ * Runs authorization checks on the threads that validate commands, because the application's authorizer must not delay
+ * the host's event loop. Owned by the loop.
  */
 final class AuthorizerCalls implements PooledGroup {
 

@@ -285,8 +285,8 @@ final class CatalogDriver implements PooledGroup {
 
     /**
      * Handles a compaction of the journal. If this node voted for a value that was never chosen, the journal segment
-     * with that vote cannot be deleted until a command fills the slot. In that case the host announces its start again,
-     * only so that there is such a command.
+     * with that vote cannot be deleted until a command fills the slot. To supply such a command, the host announces its
+     * start again.
      */
     void onSweep() {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {

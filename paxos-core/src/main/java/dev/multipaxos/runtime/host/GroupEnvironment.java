@@ -40,8 +40,8 @@ final class GroupEnvironment implements Environment {
             Executor queryThreads) {}
 
     /**
-     * A group hashes the results of its commands, and keeps this many past values of the hash, to find the slot at
-     * which replicas diverged. The number is small because a host may run thousands of groups.
+     * The number of hash samples that a group keeps. Each group computes a running hash of its results, and the samples
+     * help to find the slot at which replicas diverged. The number is small because a host may run thousands of groups.
      */
     private static final int DIGEST_MARKS = 8;
 
@@ -135,9 +135,9 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Derives the seed for the member's session from the member id. The seed must differ between members, because a
-     * host may be removed from a group and added again as a different member, without restarting. The new member
-     * executes the slot that opened the old member's session, and must not mistake that session for its own.
+     * Derives the seed for the member's session from the member id. A host can leave a group and rejoin it under a new
+     * member id, without restarting. The new member then executes the slot that opened the old member's session.
+     * Because their seeds differ, the new member does not mistake that session for its own.
      */
     @Override
     public long sessionSeed() {

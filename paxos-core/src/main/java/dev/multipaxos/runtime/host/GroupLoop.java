@@ -12,8 +12,8 @@ import dev.multipaxos.runtime.loop.Driver;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache,
- * and touching one more of a group's components costs more than running the protocol. An ordinary iteration of the
+ * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache.
+ * Accessing even one extra component of a group then costs more than running the protocol. An ordinary iteration of the
  * loop, called a {@linkplain #turn turn}, therefore only handles events. All other steps, such as ticks and deadline
  * checks, are left to the host's periodic {@linkplain #visit visit} of the group. Owned by the host's loop.
  */

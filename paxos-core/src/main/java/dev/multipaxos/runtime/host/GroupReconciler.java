@@ -166,7 +166,7 @@ final class GroupReconciler {
             if (host.journal().has(own.number())) {
                 throw new IllegalStateException(missing);
             }
-            // When the catalog placed the group here, it did not yet know which types this host was last started with.
+            // The catalog placed the group here before it learned which group types this host now supports.
             NodeLog.inContext(
                     host.warnings().context(entry.name()),
                     () -> LOG.warn("{}, or move the group. The group is not running on this host", missing));
