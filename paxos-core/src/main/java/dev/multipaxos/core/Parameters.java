@@ -202,8 +202,8 @@ public record Parameters(
     }
 
     /**
-     * Returns the limit on the total size of the values in memory. Above this limit, a node postpones accepting any
-     * slots that it does not need immediately.
+     * Returns the limit on the total size of the values in memory. Above this limit, a node delays its votes, except in
+     * slots that it needs immediately.
      */
     long memoryBytesMax() {
         return inFlightBytesMax + retainedBytesMax;

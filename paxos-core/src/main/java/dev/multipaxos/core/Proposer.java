@@ -189,7 +189,7 @@ final class Proposer {
 
     /**
      * Records that this node has learned that a slot is chosen. No new value is proposed in that slot or in any earlier
-     * slot. The earlier slots are filled from the phase-1 results instead.
+     * slot. In the earlier slots, the phase-1 results determine what is proposed.
      */
     void onLearned(long slot) {
         Recovery merging = recovery;

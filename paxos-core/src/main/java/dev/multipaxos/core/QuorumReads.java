@@ -30,10 +30,10 @@ final class QuorumReads {
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens (identifiers from the caller) of the reads that the round serves
-     * @param asked the voters that were queried. They are the voters of the slot that was next on this node when the
-     *     round began
+     * @param asked the voters that were queried. When the round began, they were the voters of the next slot to execute
+     *     on this node
      * @param answered the members that have responded, with one bit per seat (a node's index in {@link Members})
-     * @param upTo the highest slot that any responding member has seen; the reads run after this slot
+     * @param upTo the highest slot that any member has reported in this round; the reads run after this slot
      * @param ticks the ticks left until the round times out
      */
     record Round(long number, List<Long> reads, VoterSet asked, long answered, long upTo, int ticks) {
@@ -113,8 +113,8 @@ final class QuorumReads {
 
     /**
      * Starts a round. The round queries the voters of the slot that follows the last slot passed to the state machine.
-     * All earlier slots are chosen, so those voters are known. A round's number is at least the token of its last read.
-     * Tokens keep increasing across restarts, so round numbers do not repeat either.
+     * All earlier slots are chosen, so those voters are known. Round numbers do not repeat after a restart: a round's
+     * number is at least the token (identifier) of its last read, and tokens keep increasing across restarts.
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();

@@ -107,9 +107,8 @@ final class Reconfiguration {
     }
 
     /**
-     * Returns whether this leader still needs responses to its ballot from more nodes. The leader needs them until a
-     * phase-1 quorum of the newest configuration has promised. It also needs them while the requested change is waiting
-     * for a node.
+     * Returns whether this leader still needs promises from more nodes. The leader needs them until a phase-1 quorum of
+     * the newest configuration has promised. It also needs them while the requested change is waiting for a node.
      */
     boolean lacksAnswers() {
         long answered = proposer.answered();

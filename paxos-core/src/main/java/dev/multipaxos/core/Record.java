@@ -9,7 +9,7 @@ package dev.multipaxos.core;
 public sealed interface Record {
 
     /**
-     * A promise not to accept or promise any lower ballot.
+     * A promise to reject all lower ballots.
      *
      * @param ballot the promised ballot
      */

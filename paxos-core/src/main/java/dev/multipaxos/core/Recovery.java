@@ -37,7 +37,7 @@ final class Recovery {
     private SlotRanges[] covered; // This array and the following arrays are indexed by seat.
     private long[] chosenUpTo;
     private UnknownSlots[] unknown;
-    private SlotRanges[] reportedSlots; // The slots that were covered or reported as lost.
+    private SlotRanges[] reportedSlots; // The slots in "covered" or "unknown".
     private final TreeMap<Long, Entry> merged = new TreeMap<>();
     private long complete; // The seats whose response has no gap.
     private long top;
@@ -205,8 +205,9 @@ final class Recovery {
      * Returns whether the merged promises determine which value may be proposed in a slot.
      *
      * <p>If a member reports a chosen prefix, every slot in that prefix is chosen, but the report does not carry the
-     * values. The value of such a slot must normally be fetched. However, some responding members may not know that the
-     * slot is chosen. If those members form a phase-1 quorum, their votes determine the value.
+     * values. The value of such a slot must normally be fetched. However, a member that does not know that the slot is
+     * chosen still reports its vote in that slot. If such members form a phase-1 quorum, their votes determine the
+     * value.
      *
      * <p>A member may have lost its records of a slot. It then counts toward the quorum for that slot only if its lost
      * votes cannot matter. That is the case if another member reported an entry that takes precedence over all of those

@@ -100,13 +100,12 @@ public final class Replay {
     /**
      * Reports that records were lost at this position in the journal. A lost record may have superseded an earlier vote
      * in the affected slots, so such votes count as lost too. Chosen values stay valid. The ballots of the lost votes
-     * are unknown, but none is higher than the ballot that was promised after the lost records. That ballot therefore
-     * serves as their upper bound. The node computes the same bound each time it starts, so the bound need not be
-     * written to the journal.
+     * are unknown, but none is higher than {@code promisedAfter}. The node computes the same upper bound each time it
+     * starts, so the bound need not be written to the journal.
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none
-     * @param promisedAfter the ballot that was promised after the lost records
+     * @param promisedAfter the node's promised ballot at the point where the lost records end
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedAfter) {
         promised = promised.max(promisedAfter);

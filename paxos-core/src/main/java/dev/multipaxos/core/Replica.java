@@ -57,7 +57,7 @@ public final class Replica {
      * @param founders the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
-     *     executed the slots up to its {@code executed}
+     *     executed the slots up to {@code restored.executed()}
      */
     public Replica(int self, Configuration founders, Parameters parameters, Durable restored) {
         this(self, 0, founders, parameters, restored);
@@ -71,7 +71,7 @@ public final class Replica {
      * @param founders the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
-     *     executed the slots up to its {@code executed}
+     *     executed the slots up to {@code restored.executed()}
      */
     public Replica(int self, long storage, Configuration founders, Parameters parameters, Durable restored) {
         this.self = self;
@@ -575,7 +575,7 @@ public final class Replica {
     }
 
     /**
-     * Returns the storage id in the messages that this replica has accepted from a node.
+     * Returns a node's storage id, which this replica learns from that node's messages.
      *
      * @param node a node id
      * @return the storage id; 0 if the node has not been heard from since this replica started

@@ -19,10 +19,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encrypts or decrypts one backup file with AES-256-GCM. A file is a sequence of parts, which are processed in order.
  *
- * <p>Each file has its own key, which is an HMAC of the file's header. The header contains a random salt. A part can
- * therefore be decrypted only if the header is unchanged and the part has not been moved from another file. The nonce
- * is the part's number, so decryption fails if parts were dropped or reordered. The last part of a backup has no
- * content and authenticates the end of the file. Not thread-safe.
+ * <p>Each file has its own key, which is derived with an HMAC from the operator's key and the file's header. The header
+ * contains a random salt, so no two files have the same key. A part can therefore be decrypted only if the header is
+ * unchanged and the part has not been moved from another file. The nonce is the part's number, so decryption fails if
+ * parts were dropped or reordered. The last part of a backup has no content and authenticates the end of the file. Not
+ * thread-safe.
  */
 final class BackupCipher {
     /**

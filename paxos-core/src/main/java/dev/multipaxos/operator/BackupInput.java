@@ -74,8 +74,8 @@ final class BackupInput implements Closeable {
     }
 
     /**
-     * {@return the checksum that is stored after a part} It also covers {@code before}, the checksum of the previous
-     * part.
+     * {@return the checksum that is stored after a part} The checksum covers the part and {@code before}, which is the
+     * checksum of the previous part.
      */
     static int checksum(int before, Bytes part) {
         CRC32C crc = new CRC32C();

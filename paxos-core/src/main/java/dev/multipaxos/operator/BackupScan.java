@@ -237,8 +237,8 @@ final class BackupScan {
     }
 
     /**
-     * {@return the time up to which the backup has all commands of a group or the catalog} This is
-     * {@code backupMillis}, the time for the backup as a whole, unless the group lags or its log was cut off.
+     * {@return the time up to which the backup has all commands of a group or the catalog} The backup as a whole is
+     * complete up to {@code backupMillis}. The result is that time, unless the group lags or its log was cut off.
      */
     long completeMillis(int id, long backupMillis) {
         Found group = groups.get(id);

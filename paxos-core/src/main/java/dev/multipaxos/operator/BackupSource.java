@@ -96,8 +96,9 @@ final class BackupSource implements RestoreSource {
 
     private static BackupSource open(
             BackupDirectory directory, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
-        // Read the progress record, which states the last slot in the directory, before the log files. A running backup
-        // keeps adding slots, so in the opposite order the record could refer to slots that were not yet in the files.
+        // The progress record states the last slot in the directory, and a running backup keeps adding slots. Read the
+        // record first. If the log files were read first, the record could name a slot that was added after they were
+        // read.
         FileCheck progress = directory.checkProgress(keys);
         List<Path> backups = directory.backups();
         List<String> skipped = new ArrayList<>();

@@ -50,7 +50,7 @@ final class BackupVerifier {
         if (header == null || !header.isOfHosts()) {
             return;
         }
-        notes.add("this is a backup of hosts, so the slots in this report number batches of entries from many groups");
+        notes.add("this is a backup of hosts, so each slot in this report is a batch of entries from many groups");
         boolean isContinuous = Files.isDirectory(place)
                 && !new BackupDirectory(place).backups().isEmpty();
         for (FileCheck backup : isContinuous ? backups.subList(backups.size() - 1, backups.size()) : backups) {
@@ -75,8 +75,9 @@ final class BackupVerifier {
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {
-        // Read the progress record, which states the last slot in the directory, before the log files. A running backup
-        // keeps adding slots, so in the opposite order the record could refer to slots that were not yet in the files.
+        // The progress record states the last slot in the directory, and a running backup keeps adding slots. Read the
+        // record first. If the log files were read first, the record could name a slot that was added after they were
+        // read.
         FileCheck progress = directory.checkProgress(keys);
         for (Path file : directory.files("")) {
             checkFile(file, false);
@@ -149,9 +150,8 @@ final class BackupVerifier {
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // Compute the slot that the log of this range must reach. The next range starts with a full backup, so this
-            // log need only reach the slot before that range. The log also need not go beyond "expected", the last slot
-            // that is known to have been copied.
+            // Each range of restorable slots starts with a full backup. Its log must reach the slot before the next
+            // range, but need not go beyond "expected", the last slot that is known to have been copied.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

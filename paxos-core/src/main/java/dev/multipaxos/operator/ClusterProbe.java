@@ -86,8 +86,8 @@ final class ClusterProbe {
     }
 
     /**
-     * Records the instance id, unless an instance id is already known. This random id distinguishes clusters that were
-     * bootstrapped with the same configuration. {@return whether the id can belong to this cluster}
+     * Records the cluster's instance id, unless an instance id is already known. This random id distinguishes clusters
+     * that were bootstrapped with the same configuration. {@return whether the id can belong to this cluster}
      */
     boolean learnInstance(long id) {
         return !InstanceId.differ(id, instance.updateAndGet(known -> InstanceId.isKnown(known) ? known : id));

@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
  *
  * <p>The logs are copied in rounds. In each round, a quorum of every group confirms the current end of the group's log,
  * and the log is copied up to that slot. If a round adds no commands, the backup shows the state at the start of that
- * round. It has every command that was acknowledged before the round, and every command in it was chosen before the
- * round. That argument needs no clocks. The hosts are asked to pause their proposals, because under load every round
- * would otherwise add commands. Correctness does not depend on the pause.
+ * round. The backup then has every command that was acknowledged before the round, and every command in the backup was
+ * chosen before the round. That argument needs no clocks. The hosts are asked to pause their proposals, because under
+ * load every round would otherwise add commands. Correctness does not depend on the pause.
  */
 final class ConsistentCut {
     /** The prefix of the group types of {@code paxos-ranges}, whose transactions span groups. */

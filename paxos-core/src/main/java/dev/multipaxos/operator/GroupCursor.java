@@ -128,8 +128,8 @@ final class GroupCursor {
 
     /**
      * Records the replica positions from a poll that began at the given time, and tries to confirm where the log ends.
-     * If a quorum of idle replicas reports the same last slot, that slot is confirmed without waking the group.
-     * Otherwise this method requests a read index from one replica (a read barrier).
+     * If a quorum of idle replicas reports the same last slot, that slot is confirmed without waking the quiescent
+     * group. Otherwise this method requests a read index from one replica (a read barrier).
      */
     void polled(List<Replica> found, long polledMillis) {
         replicas = found.stream().filter(replica -> !replica.isWitness()).toList();
@@ -190,7 +190,7 @@ final class GroupCursor {
      * replica has stopped or the replica's host hangs.
      *
      * @param isBrief whether a healthy host responds to such a request within a few seconds
-     * @return whether the request has failed, so that the caller must forget it
+     * @return whether the request was given up, in which case the caller must discard it
      */
     boolean abandons(String address, long begunNanos, boolean isBrief) {
         if (replicas.stream().noneMatch(replica -> replica.address().equals(address))) {

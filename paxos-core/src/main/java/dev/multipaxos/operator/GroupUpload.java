@@ -113,8 +113,8 @@ final class GroupUpload implements HostSource.Destination {
 
     /**
      * Chooses a size for the parts of the upload, such that a part fits into one network frame. Also checks that the
-     * hosts allow values as large as the old cluster did. Hosts with a lower limit might be unable to send a restored
-     * slot to each other.
+     * hosts' limit on the size of a value is not lower than the old cluster's limit. Hosts with a lower limit might be
+     * unable to send a restored slot to each other.
      */
     private void checkLimits() throws IOException {
         String address = probe.sources(host -> false).get(0).reachedAt();

@@ -36,7 +36,7 @@ final class HostBackupTask implements BackupWriter {
     private final String only;
     private final BackupOptions options;
     private final long batch;
-    private final List<BackupEntry> early = new ArrayList<>(); // The entries that wait for the header to be written.
+    private final List<BackupEntry> early = new ArrayList<>(); // Entries held back until the header is written.
     private @Nullable EntryBuffer buffer;
 
     /**

@@ -57,7 +57,7 @@ final class HostCopier {
     private final NavigableMap<Integer, GroupTransfer> groups = new TreeMap<>();
     private final GroupTransfer.Sink sink = new GroupSink();
     private final Semaphore responses = new Semaphore(0);
-    // The catalog's header in the last BackupEntry.Listing that was written.
+    // The catalog's snapshot header, as written in the most recent BackupEntry.Listing.
     private SnapshotPart.@Nullable Header listed;
     private List<HostEntry> listedHosts = List.of();
     // If this copier continues an existing backup, the time up to which that backup's list of groups is complete.

@@ -66,7 +66,7 @@ final class HostRestore implements RestorePlan {
                 + " moment. Transactions may be applied in part, and keys that were moving between ranges may be lost";
     }
 
-    /** Creates the only group in a running cluster. */
+    /** Restores one group into a running cluster. The plan must contain exactly one group. */
     void upload(MemberRequests requests, List<String> hosts) throws IOException {
         if (restored().size() != 1) {
             throw new IOException("nothing was restored: a running cluster receives one group at a time, but there are "

@@ -63,7 +63,7 @@ interface HostSource extends Closeable {
     /** {@return whether some slots may count as chosen only because a surviving host voted for them} */
     boolean isRescued();
 
-    /** {@return whether all groups had the restored state at one moment} */
+    /** {@return whether all groups are restored to the same moment} */
     boolean isConsistent();
 
     /** {@return a description of missing data that does not belong to a specific group, or an empty string} */

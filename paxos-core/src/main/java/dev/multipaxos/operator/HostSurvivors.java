@@ -206,8 +206,7 @@ final class HostSurvivors implements HostSource {
     }
 
     /**
-     * If no group has lost a command, each has the state that it had when the cluster stopped. The groups are then
-     * consistent with each other.
+     * Returns true if no group has lost a command. Each group then has the state that it had when the cluster stopped.
      */
     @Override
     public boolean isConsistent() {

@@ -186,8 +186,8 @@ final class LogCopy {
         FileCheck check = directory.checkProgress(keys);
         if (check != null && check.isIntact() && !check.requireHeader().isOfOtherCluster(newest)) {
             BackupProgress stored = BackupProgress.stored(check.requireHeader());
-            // Never lower the recorded slot. If corruption has shortened the log, the record lets a restore detect the
-            // missing slots until they have been copied again.
+            // Never lower the slot in the progress record. If corruption has shortened the log, the record lets a
+            // restore detect the missing slots until they have been copied again.
             return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
         }
         return new BackupProgress(

@@ -279,7 +279,7 @@ record MemberRequests(
     }
 
     /**
-     * Gives a clearer message to two kinds of failure: a timeout, and a refused handshake that shows that the process
+     * Gives a clearer message to two kinds of failure: a timeout, and a handshake that the process refused because it
      * cannot serve this kind of request. A refusal carries no error code, so it is recognized by its text. That is
      * reliable, because the text that released versions send cannot change.
      */

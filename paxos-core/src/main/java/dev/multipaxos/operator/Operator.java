@@ -80,7 +80,7 @@ public final class Operator implements AutoCloseable {
      *
      * @param transport the transport, as for {@link #start(Transport)}
      * @param group the group whose members receive the requests; hosts ignore it
-     * @param limits the limits that specify the members' maximum frame size
+     * @param limits the members' limits; only the maximum size of a network frame is used
      * @return the operator
      * @throws IOException if the transport cannot be started
      */
@@ -230,8 +230,8 @@ public final class Operator implements AutoCloseable {
      * Prepares to change the hosts of groups. This method sends no request.
      *
      * @param hosts the addresses of some hosts, as {@code host:port}
-     * @param progress receives the number of moves in progress in the whole cluster whenever that number has changed,
-     *     on the thread that waits for a change
+     * @param progress receives the number of moves in progress in the whole cluster, each time that number changes. It
+     *     is called on the thread that called a method of the returned object
      * @return an object whose methods make the changes
      */
     public PlacementChanges placement(List<String> hosts, LongConsumer progress) {

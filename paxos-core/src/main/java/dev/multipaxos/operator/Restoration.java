@@ -251,9 +251,8 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * {@return whether all restored groups had the restored state at one moment} If not, each group is still correct by
-     * itself, but the groups are restored to different moments. One group may then contain a command, while another
-     * group lacks a command that was submitted earlier.
+     * {@return whether all groups are restored to the same moment} If not, each group is still correct by itself. One
+     * group may then contain a command, while another group lacks a command that was submitted earlier.
      */
     public boolean isConsistent() {
         return !(plan instanceof HostRestore hosts) || hosts.isConsistent();
