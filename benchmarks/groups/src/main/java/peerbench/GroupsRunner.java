@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /**
  * Measures each system once per round and prints the medians. Exits with status 1 if a benchmark step failed on a
  * Multipaxos system ({@code node} or {@code host}), and with status 2 if the arguments are invalid. A step that fails
- * on JRaft is recorded as a result, not as an error.
+ * on JRaft does not affect the exit status.
  */
 public final class GroupsRunner {
     private GroupsRunner() {}

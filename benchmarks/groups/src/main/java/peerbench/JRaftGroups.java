@@ -90,8 +90,8 @@ final class JRaftGroups implements Groups {
         options.getRaftOptions().setSyncMeta(true);
         options.getRaftOptions().setOpenStatistics(false);
         if (group > 0 && nodes.length >= 16) {
-            // The benchmark either spreads its load over all groups or puts all of it on the first group. The other
-            // groups need neither large ring buffers nor many threads.
+            // Only the first group ever gets the benchmark's whole load, so the other groups need neither large ring
+            // buffers nor many threads.
             options.getRaftOptions().setDisruptorBufferSize(1_024);
             options.setRpcProcessorThreadPoolSize(3);
         }

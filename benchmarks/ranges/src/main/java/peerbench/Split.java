@@ -31,8 +31,8 @@ final class Split {
     private static final long PERIOD_NANOS = 40_000_000;
 
     /**
-     * How long to keep measuring after the split returns. Requests that the split has delayed or misrouted may still be
-     * running then.
+     * How long to keep measuring after the split has finished, to include the requests that the split has delayed or
+     * misrouted.
      */
     private static final long AFTERMATH_NANOS = 500_000_000;
 

@@ -44,8 +44,8 @@ interface Comparison {
     }
 
     /**
-     * Returns whether {@code --workloads}, {@code --together} and {@code --settle} are valid. They do not apply to a
-     * comparison that overrides {@link #measure}.
+     * Returns whether this comparison accepts {@code --workloads}, {@code --together} and {@code --settle}. These
+     * options do not apply to a comparison that overrides {@link #measure}.
      */
     default boolean acceptsStepSettings() {
         return false;

@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Prints each system's results relative to PostgreSQL, and its throughput under {@link Workload#HOT} relative to its
- * throughput under {@link Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table
+ * Compares each system with PostgreSQL. Also compares each system's throughput under two workloads, {@link
+ * Workload#HOT} and {@link Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table
  * shows the median and the quartiles over the rounds.
  */
 final class RatioTable {

@@ -15,8 +15,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A database server process. The kernel terminates the server when the thread that started the server exits. No server
- * therefore outlives a benchmark run, even if the benchmark is killed with {@code kill -9}. Database servers refuse to
+ * A database server process. The kernel terminates the server when the thread that started the server exits. Therefore,
+ * no server outlives a benchmark run, even if the benchmark is killed with {@code kill -9}. Database servers refuse to
  * run as root, so if the benchmark runs as root, the servers run as the user {@code nobody}.
  */
 final class Server {

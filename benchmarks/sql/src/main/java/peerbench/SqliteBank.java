@@ -8,9 +8,9 @@ import java.sql.Statement;
 import java.util.List;
 
 /**
- * Runs SQLite on one file, without network or replication. The result is an upper bound on the performance of the
- * SQLite engine. All clients share one connection, since SQLite allows one writer at a time. With {@code force=false},
- * the operating system decides when a commit reaches the disk.
+ * Runs SQLite on one file, without network or replication. The result is an upper bound for a database that is built on
+ * SQLite. All clients share one connection, since SQLite allows one writer at a time. With {@code force=false}, the
+ * operating system decides when a commit reaches the disk.
  */
 final class SqliteBank extends JdbcBank {
     private final String url;

@@ -14,10 +14,7 @@ final class TogetherRun {
     /** The maximum warm-up time of a bank whose servers need no JIT compilation. */
     private static final double DRIVER_WARM_UP_SECONDS = 15;
 
-    /**
-     * The fraction of the warm-up time that is divided equally among all steps. The remaining time is spent on the
-     * first step.
-     */
+    /** All steps share this fraction of the warm-up time equally. The first step also gets the remaining time. */
     private static final double SHARED_WARM_UP = 0.4;
 
     private record Running(Variant variant, Path folder, Bank bank, Transfers transfers) {}

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 
 /**
  * The JVM's ahead-of-time cache, which is created by a training run of a system. The cache holds the linked classes and
- * the profiles of the methods that are worth compiling. The processes of a variant with {@code aot=true} start from
- * this cache. These processes must run on Java 25 or later; {@code WORKER_JAVA} selects their JVM.
+ * the profiles of the methods that are worth compiling. With the option {@code aot=true}, the system's processes start
+ * from this cache. These processes must run on Java 25 or later; {@code WORKER_JAVA} selects their JVM.
  *
  * <p>With {@code cds=true}, the cache is a class data sharing archive instead. It holds only classes, and works with
  * Java 17. This option also turns off Netty's Flight Recorder events, as the operations guide recommends.
@@ -45,7 +45,7 @@ final class AotCache {
     List<String> flags() throws IOException {
         if (holdsOnlyClasses) {
             String flag = Files.exists(file) ? "-XX:SharedArchiveFile=" : "-XX:ArchiveClassesAtExit=";
-            // The JVM logs to standard output by default, which the benchmark uses for its commands.
+            // Turn off the JVM's log, because the benchmark uses standard output for its own messages.
             return List.of(flag + file, "-Xlog:disable", "-Dio.netty.jfr.enabled=false", "-cp", jars());
         }
         return List.of((Files.exists(file) ? "-XX:AOTCache=" : "-XX:AOTCacheOutput=") + file, "-cp", jars());

@@ -46,8 +46,8 @@ final class ColdStart extends Measurement {
     }
 
     /**
-     * Waits until {@code seconds} after {@code since}. If {@code key} is {@code n}, returns the number of responses
-     * since the previous call. If {@code key} is {@code ops}, returns the rate of those responses.
+     * Waits until {@code seconds} have passed after the time {@code since}. If {@code key} is {@code n}, returns the
+     * number of responses since the previous call. If {@code key} is {@code ops}, returns the rate of those responses.
      */
     private static double answered(Cluster cluster, long since, double seconds, String key) throws Exception {
         long left = since + (long) (seconds * 1e9) - System.nanoTime();

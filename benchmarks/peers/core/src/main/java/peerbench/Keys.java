@@ -2,7 +2,7 @@ package peerbench;
 
 import java.nio.ByteBuffer;
 
-/** The keys of the option {@code store=rocksdb}, which stores each command under one of a million keys. */
+/** Generates keys. With the option {@code store=rocksdb}, each command is stored under one of a million keys. */
 public final class Keys {
     private Keys() {}
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** The rows of one step of one variant in a results file, one row for each round. */
+/** The results of one workload (step) on one {@link Variant}, with one row for each round of the benchmark. */
 record Rounds(List<Map<String, String>> rows) {
     /** A figure that is computed from one row. */
     interface Figure extends ToDoubleFunction<Map<String, String>> {}

@@ -114,9 +114,9 @@ final class Steps extends Measurement {
             Disk disk,
             ThreadTimes threads) {
         /**
-         * Takes a sample. The load generator is busy and cannot be queried, so it reports its allocated bytes in the
-         * output lines that announce the start and end of the measurement. Those bytes are counted only if the load
-         * generator's process also runs a replica.
+         * Takes a sample. The load generator is too busy to be queried, so it prints its allocated bytes at the start
+         * and end of the measurement. The caller passes that number as {@code loaderAllocated}. The number is counted
+         * only if the load generator's process also runs a replica.
          */
         static Sample take(Cluster c, double loaderAllocated) {
             double allocated = c.replicas.stream()

@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
 
 /** The CPU time of each thread of some processes at one moment, as {@code /proc} reports it. */
 final class ThreadTimes {
-    /** The job of a thread, recognized by the first 15 characters of its name in {@code paxos} and {@code ideal}. */
+    /**
+     * The job of a thread, recognized by the first 15 characters of the thread's name. The patterns cover the systems
+     * {@code paxos} and {@code ideal}.
+     */
     enum Job {
         IO("paxos-netty.*|nioEventLoop.*"),
         JOURNAL("paxos-\\d+-storage|log"),
@@ -76,7 +79,7 @@ final class ThreadTimes {
         }
     }
 
-    /** Adds to a row the CPU time that each job has used since an earlier moment, divided by the operations. */
+    /** Computes each job's CPU time per operation since {@code earlier}, and adds the results to the row. */
     void putSince(ThreadTimes earlier, double operations, Map<String, String> row) {
         Map<String, Long> used = new HashMap<>();
         threads.forEach((thread, now) -> {

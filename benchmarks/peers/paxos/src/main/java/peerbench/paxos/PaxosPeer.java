@@ -173,9 +173,9 @@ public final class PaxosPeer implements Peer {
             }
 
             /**
-             * Returns the maximum number of writes in flight. Two limits apply: the client has its own, and a member
-             * lets one client use only a quarter of the member's limit on pending bytes. Command headers count towards
-             * that quarter.
+             * Returns the maximum number of writes in flight. The client has its own limit. In addition, each member
+             * limits the bytes of pending commands, including their headers, and one client may use only a quarter of
+             * those bytes.
              */
             @Override
             public int openMax(int payload) {
@@ -183,8 +183,8 @@ public final class PaxosPeer implements Peer {
                 int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
                 return waiting < Limits.SESSION_WINDOW
                         ? (int) Math.min(own, waiting)
-                        // The client never sends more than SESSION_WINDOW commands at a time, so it cannot exceed the
-                        // member's limit in this case.
+                        // The member has room for SESSION_WINDOW commands, and the client never sends more than that at
+                        // a time.
                         : own;
             }
 

@@ -146,7 +146,7 @@ final class BigCluster implements AutoCloseable {
         return open.stream().mapToLong(CompletableFuture::join).max().orElseThrow();
     }
 
-    /** Waits until no online member is writing a snapshot. No client may write during the wait. */
+    /** Waits until no online member is writing a snapshot. Clients must not write during the wait. */
     void awaitNoSnapshot() throws IOException {
         for (int quiet = 0; quiet < QUIET_POLLS; quiet++) {
             LockSupport.parkNanos(POLL_NANOS);

@@ -23,8 +23,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures write latency in three phases. In the first phase, there is no snapshot activity. In the second, both online
- * members write a snapshot. In the third, one of these members sends its snapshot to a member that was offline.
+ * Measures write latency in three phases, starting with two members online and one offline. In the first phase, there
+ * is no snapshot activity. In the second, both online members write a snapshot. In the third, one of these members
+ * sends its snapshot to the member that was offline.
  */
 @Command(
         name = "measure",

@@ -108,9 +108,8 @@ public final class FlippedBit {
                         })
                         .start());
             }
-            // Before the bit is flipped, the member's digest must have matched the other members' digests at least
-            // once. Without an earlier match, a mismatch would not prove corruption, because the members might encode
-            // their states differently.
+            // Let the members' digests match at least once before flipping the bit. Without an earlier match, a
+            // mismatch would not prove corruption, because the members might encode their states differently.
             runFor(nodes.get(0), Duration.ofSeconds(21), stopped);
             Instant flipped = Instant.now();
             nodes.get(BROKEN - 1)

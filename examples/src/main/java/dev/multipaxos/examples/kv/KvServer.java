@@ -223,8 +223,8 @@ final class KvServer implements Callable<Integer> {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
-                        // By default, a node keeps older journal data in case its snapshot cannot be restored. Tests
-                        // verify this store's snapshots, so that fallback is disabled.
+                        // By default, a node keeps older journal data in case its snapshot cannot be restored. This
+                        // store disables the fallback, because tests show that its snapshots can be restored.
                         .withUnverifiedSnapshotLogBytes(0))
                 .timing(lease ? timing.withLease(timing.electionTimeout()) : timing)
                 .listener(new NodeListener() {

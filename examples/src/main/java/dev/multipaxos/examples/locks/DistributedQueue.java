@@ -55,7 +55,7 @@ public final class DistributedQueue {
      * @throws InterruptedException if the thread is interrupted, in which case no item is held
      * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
-    // An item that arrives too late is put back into the queue asynchronously.
+    // If an item arrives after the wait has ended, it is put back into the queue asynchronously.
     @SuppressWarnings("FutureReturnValueIgnored")
     public Optional<Item> take(Duration patience) throws InterruptedException {
         WaitDeadline left = new WaitDeadline(patience);

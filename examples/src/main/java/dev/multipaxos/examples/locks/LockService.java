@@ -50,7 +50,7 @@ public final class LockService implements StateMachine<Request, Reply> {
     private final SortedMap<String, SortedMap<Long, Entry>> entries =
             new TreeMap<>(); // Keyed by name, then number. No inner map is empty.
     private long last; // The highest number assigned so far.
-    // No fencing token is issued before this time. The field is not replicated, so only queries may read it.
+    // No fencing token is issued before this time. The value differs between replicas, so commands must not read it.
     private long tokensFromNanos = System.nanoTime();
 
     @Override

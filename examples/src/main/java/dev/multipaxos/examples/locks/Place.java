@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
- * effectively never time out, because after a timeout the client would not know whether it has a place. A place that
- * the client did not know about would block all later waiters.
+ * A place in a waiting line. The place lasts as long as the client's session. Joining and leaving the line have
+ * effectively no timeout, because after a timeout the client would not know whether it has a place. A place that the
+ * client did not know about would block all later waiters.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
 final class Place implements AutoCloseable {

@@ -98,8 +98,8 @@ enum RowFormat {
     }
 
     /**
-     * Formats a number, avoiding an exponent for magnitudes from 1e7 to below 1e15. Java would use an exponent there,
-     * which suits neither amounts nor timestamps.
+     * Formats a number. Unlike Java's default format, this method uses no exponent for magnitudes from 1e7 to below
+     * 1e15, so that amounts and timestamps stay readable.
      */
     private static String real(double value) {
         if (Math.abs(value) < 1e7 || Math.abs(value) >= 1e15) {

@@ -34,8 +34,7 @@ final class HostService implements Service {
                 .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
-                // A host trims its journal only during a compaction, and a low snapshotEveryBytes makes compactions
-                // frequent.
+                // A low snapshotEveryBytes makes the host trim its journal often.
                 .retention(RETENTION.withSnapshotEveryBytes(32 << 10))
                 .types(memoryType, storedType)
                 .start();

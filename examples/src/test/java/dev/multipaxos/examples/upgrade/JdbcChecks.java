@@ -12,9 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 
 /**
- * Uses the database of a {@link SqlService} through JDBC. The commands that the database writes to the log have
- * numbered formats. Writes through JDBC need format 2, so they are refused until an upgrade has switched the database
- * to that format.
+ * Uses the database of a {@link SqlService} through JDBC. Writes through JDBC need version 2 of the database's command
+ * format, so they are refused until an upgrade has switched the database to that version.
  */
 final class JdbcChecks {
     private final DataSource source;

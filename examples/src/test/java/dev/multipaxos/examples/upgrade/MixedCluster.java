@@ -25,8 +25,8 @@ final class MixedCluster {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int MORE = 25;
-    // The number of further commands to wait for in each lane of a Service. These commands are padded, so that this
-    // many commands in each of two lanes fill a journal segment.
+    // The number of further commands to wait for in each lane of a Service. The commands are padded, so two lanes with
+    // five commands each fill a journal segment.
     private static final int MORE_OF_A_SERVICE = 5;
     private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
 

@@ -68,7 +68,7 @@ interface Service {
         /** Takes a snapshot of all state. */
         void snapshot();
 
-        /** {@return how many snapshots the store has installed since this member last started} */
+        /** {@return how many snapshots this member has installed since it last started} */
         default int installs() {
             throw new UnsupportedOperationException("only a node with a store counts its installs");
         }

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
 
 /**
- * Queries the local state of each server, instead of the state of the leader. The results may therefore be stale.
- * Thread-safe. All methods except {@link #close} block until the servers respond.
+ * Queries the local state of each server. The queries bypass the leader, so the results may be stale. Thread-safe. All
+ * methods except {@link #close} block until the servers respond.
  */
 public final class Survey implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);

@@ -45,7 +45,7 @@ final class Registers implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(4);
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * The number of recent rounds that are left unchecked, because their requests may still be in flight. In any older
+     * The check skips this many of the latest rounds, because their requests may still be in flight. In any older
      * round, each request either has completed or will never complete.
      */
     private static final int ROUNDS_OPEN = 3;

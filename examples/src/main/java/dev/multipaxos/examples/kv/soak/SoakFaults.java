@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Injects random faults. A fault kills and later restarts a server, freezes a server, or partitions a server from the
+ * Injects random faults. In each fault, a server is killed (and later restarted), frozen, or partitioned from the
  * others. Occasionally all servers are killed at once. Except in that case, the faults always leave a majority of the
  * members healthy. Used by one thread.
  */

@@ -25,8 +25,8 @@ final class Audit {
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        // First check that the transactions of killed clients have left no keys locked. The transaction below would
-        // release such keys, and would thereby hide the problem.
+        // First check that no key is still locked by a killed client's transaction. The transaction below would release
+        // such a lock, and would thereby hide the problem.
         awaitIdle();
         Books.Closing closing =
                 conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));
@@ -55,7 +55,7 @@ final class Audit {
         return wrong;
     }
 
-    /** Checks that the accounts were in several ranges during {@link #run}, and returns the violations. */
+    /** Checks that {@link #run} found the accounts in more than one range, and returns the violations. */
     List<String> checkSplit() {
         List<String> wrong = new ArrayList<>();
         if (Books.splits(ranges) > 0) {

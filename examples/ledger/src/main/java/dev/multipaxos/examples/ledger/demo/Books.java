@@ -66,8 +66,8 @@ final class Books {
             }
             return true;
         });
-        // Put the counters in their own range. A transfer changes both accounts and a counter, so even the first
-        // transfer then spans two ranges.
+        // Put the counters in their own range. A transfer changes two accounts and one counter, so every transfer then
+        // spans at least two ranges.
         ranges.split(counters, "");
     }
 

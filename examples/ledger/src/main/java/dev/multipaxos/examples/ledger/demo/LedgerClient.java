@@ -23,7 +23,7 @@ public final class LedgerClient {
     private static final int AMOUNT_MAX = 100;
 
     // One in this many transfers uses the hot account, which is the most used account. A transaction that spans several
-    // key ranges locks its keys, so such transactions have to take turns at the hot account.
+    // key ranges locks its keys, so only one such transaction at a time can use the hot account.
     private static final int HOT_ONE_IN = 20;
 
     // One in this many transfers reads the balances before it writes them.

@@ -131,7 +131,7 @@ final class Processes implements AutoCloseable {
     /** Stops a client after its current transfers have finished. */
     void stop(String name) {
         ServerProcess process = get(name).process;
-        // This may be slow, so it runs without this object's lock, which the cleanup after Ctrl-C needs.
+        // Closing can be slow. It runs without this object's lock, so that it cannot block the cleanup after Ctrl-C.
         process.close();
         int code = process.exitCode();
         kill(name);

@@ -38,8 +38,8 @@ record Setup(int hosts, int rate, long dataBytes) {
     }
 
     /**
-     * {@return the size at which a range splits} This is the library's default, or less if the data would otherwise
-     * fill too few ranges.
+     * {@return the size at which a range splits} This is the library's default, but at most three quarters of {@link
+     * #dataBytes}, so that small data also causes a split.
      */
     long splitBytes() {
         return Math.min(64 << 20, dataBytes * 3 / 4);
@@ -48,8 +48,7 @@ record Setup(int hosts, int rate, long dataBytes) {
     List<String> javaOptions() {
         return List.of(
                 isOnDisk() ? "-Xmx512m" : "-Xmx256m",
-                // Use G1 for large data, because the serial collector can then pause for longer than the election
-                // timeout.
+                // With large data, a pause of the serial collector can exceed the election timeout, so use G1.
                 dataBytes >= 64 << 20 ? "-XX:+UseG1GC" : "-XX:+UseSerialGC",
                 // In short-lived JVMs that share a few cores, the optimizing compiler uses more CPU time than it saves.
                 "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
