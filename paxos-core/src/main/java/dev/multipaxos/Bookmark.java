@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * that it came from.
  *
  * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. The recorded
- * slot is meaningless in any other group, even in a later group of the same name. If the bookmark is used with another
- * group, it therefore marks its slot as unknown. Reads with the bookmark are then linearizable: they are still correct,
- * but need a majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
+ * slot is meaningless in any other group, even in a later group of the same name. Using the bookmark with another group
+ * therefore marks the slot as unknown. Reads with the bookmark are then linearizable: they are still correct, but need
+ * a majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
  *
  * <p>This class is thread-safe.
  */
@@ -86,7 +86,8 @@ public final class Bookmark {
 
     /** {@return the group and the slot as text for {@link #parse}} The text can be used in a cookie or a URL. */
     public String token() {
-        long seen = slot(); // Read the slot before the group, because an update sets them in the opposite order.
+        // Read the slot before the group, because an update sets the group before the slot.
+        long seen = slot();
         return group() + "." + seen;
     }
 

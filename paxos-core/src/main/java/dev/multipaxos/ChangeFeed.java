@@ -15,8 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers the commands that a group has executed, in order and without the duplicates that retries leave in the log.
- * The consumer pulls pages, so a slow consumer never delays commands. See {@code docs/guide/change-feed.md}.
+ * Delivers the commands that a group has executed, in order. Each command appears once, even if retries have put it in
+ * the log several times. The consumer pulls pages, so a slow consumer never delays commands. See {@code
+ * docs/guide/change-feed.md}.
  *
  * <p>All methods are thread-safe, and none blocks. A callback that is chained to a returned future is allowed to block.
  * The futures fail with a {@link ChangeFeedException} or with a {@link PaxosException}. Every call is safe to retry.
@@ -36,7 +37,7 @@ public final class ChangeFeed<C> {
      * @param index the index within the slot, starting at 0
      */
     public record Position(long slot, int index) implements Comparable<Position> {
-        /** Checks the ranges. */
+        /** Checks that the slot is positive and the index is not negative. */
         public Position {
             if (slot < 1 || index < 0) {
                 throw new IllegalArgumentException(
@@ -98,7 +99,8 @@ public final class ChangeFeed<C> {
          * Processes changes. This method may block.
          *
          * @param changes at least one change
-         * @throws Exception to receive the same changes again after a pause; the exception is logged
+         * @throws Exception if processing fails. The exception is logged, and the handler receives the same changes
+         *     again after a pause
          */
         void handle(List<Change<C>> changes) throws Exception;
     }
@@ -143,8 +145,8 @@ public final class ChangeFeed<C> {
     }
 
     /**
-     * Sets how much log the members keep for a cursor that {@link #openCursor} or {@link #subscribe} opens. Without
-     * this call, an existing cursor keeps its limit.
+     * Sets how much log the members keep for a cursor that {@link #openCursor} or {@link #subscribe} opens. If no
+     * amount is set, an existing cursor keeps its limit.
      *
      * @param bytes the amount of log that each member keeps for the cursor, at least 64 KiB
      * @return a feed with that limit

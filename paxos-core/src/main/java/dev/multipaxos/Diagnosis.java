@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the health of a node or a host from its status. The health consists of the current problems and advice for
- * the operator. For a host, the checks of a node are run on {@link HostStatus#catalog}, and {@link HostDiagnosis} adds
- * further checks.
+ * the operator. For a host, this class checks {@link HostStatus#catalog} like the status of a node, and {@link
+ * HostDiagnosis} adds further checks.
  */
 final class Diagnosis {
 
@@ -176,8 +176,8 @@ final class Diagnosis {
     }
 
     /**
-     * Returns advice for the main cause of the lag. That cause is the state machine, the disk or the catch-up from
-     * other members.
+     * Returns advice for the main cause of the lag. The possible causes are a slow state machine, a slow disk, and slow
+     * fetching from other members.
      */
     private String cause(long lag) {
         NodeStatus.Log log = status.log();

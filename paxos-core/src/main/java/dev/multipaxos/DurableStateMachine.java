@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * A state machine that keeps its state in its own transactional store, such as a database. On startup, the state
  * machine resumes from the store instead of a snapshot. The store's data is never wiped, except by {@link #install}.
  *
- * <p><b>Contract.</b> One transaction must store three things together. Two of them are passed to {@link #executed}:
- * the slot number and the library's key-value entries (see below). The third is the set of changes that {@link #apply},
- * {@link #onTimer} and {@link #sessionEnded} made for the slot. After a restart, the store must contain either all
- * three or none of them. Every command then takes effect exactly once, regardless of crashes. Several slots may share a
- * transaction, and a transaction need not be durable immediately. After a crash, the store must hold the state as of
- * {@link #durableSlot} or of a later slot. The node then applies the remaining slots again.
+ * <p><b>Contract.</b> For each slot, one transaction must store three things: the slot number, the library's key-value
+ * entries (see below), and the changes that {@link #apply}, {@link #onTimer} and {@link #sessionEnded} made. The first
+ * two are passed to {@link #executed}. After a restart, the store must contain either all three or none of them. Every
+ * command then takes effect exactly once, regardless of crashes. Several slots may share a transaction, and a
+ * transaction need not be durable immediately. After a crash, the store must hold the state as of {@link #durableSlot}
+ * or of a later slot. The node then applies the remaining slots again.
  *
  * <p>The library keeps its client sessions in the store, in the form of entries. An entry consists of an opaque key of
  * at most 17 bytes and a value. At the next startup, {@link #open} must hand all entries back to the library. For each
@@ -52,7 +52,7 @@ public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
     /**
      * Opens the store. The node calls this method once per run, before any other method. When this method returns, the
      * store's contents must be durable, and {@link #durableSlot} must report them as durable. This is required because
-     * the node may then record in its log that the earlier slots are no longer needed.
+     * the node may then record in its log that it no longer needs the slots that the store has applied.
      *
      * @param entries receives all of the library's entries in the store, in any order
      * @return the last slot in the store, or 0 if the store is new. The result is {@link #EXISTING_DATA} if the store

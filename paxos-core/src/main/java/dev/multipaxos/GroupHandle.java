@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Proposes commands to one consensus group. Code that uses this interface works unchanged with a standalone cluster and
- * with a group of a {@link PaxosHost}, in a member's process and in any other process. {@link LocalGroup} and {@link
- * RemoteGroup} add reads and watches.
+ * with a group of a {@link PaxosHost}. The code can run in a member's process or in any other process. {@link
+ * LocalGroup} and {@link RemoteGroup} add reads and watches.
  *
  * <p>All methods are thread-safe, and none blocks. The implementing class describes the threads on which futures
  * complete. Later releases may add methods to this interface, so applications should implement it only in tests.
@@ -62,8 +62,8 @@ public interface GroupHandle<C, R> {
      * Proposes a command and advances a bookmark for read-your-writes.
      *
      * @param command the command
-     * @param seen advances to the command's slot, or slightly beyond, before the future completes. Reads {@linkplain
-     *     Freshness#after after} the bookmark then see the command
+     * @param seen the bookmark. Before the future completes, the bookmark advances to the command's slot or slightly
+     *     beyond. Reads {@linkplain Freshness#after after} the bookmark then see the command
      * @param deadline the timeout of the call
      * @return the result; see {@link #propose(Object, Duration)}
      */

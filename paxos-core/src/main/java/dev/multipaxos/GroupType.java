@@ -41,7 +41,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         S make(String group, int store);
     }
 
-    /** The factory function that the application supplied. The host's threads use its class loader. */
+    /** The factory function that the application supplied. The host's threads use the function's class loader. */
     private final Object origin;
 
     private final String name;
@@ -108,10 +108,10 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Declares that groups of this type write data that only hosts of a certain feature level can read. A feature level
-     * is a number that identifies the features of a library version. Once all hosts support the level,
-     * {@link PaxosHost#featureLevel} rises to it, and hosts of earlier versions are refused. This method is for modules
-     * that are released with the library. Applications use {@link PaxosHost.Builder#version} instead.
+     * Declares the feature level that a host needs in order to read the data of this type's groups. A feature level is
+     * a number that identifies the features of a library version. Once all hosts support the level, {@link
+     * PaxosHost#featureLevel} rises to it, and hosts of earlier versions are refused. This method is for modules that
+     * are released with the library. Applications use {@link PaxosHost.Builder#version} instead.
      *
      * @param level the library's feature level
      * @return a type that differs from this one only in its level

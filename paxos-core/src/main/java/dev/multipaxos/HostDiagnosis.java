@@ -43,7 +43,7 @@ final class HostDiagnosis {
 
     /**
      * Returns a lower bound on the number of groups that are stopped, leaderless or stalled. A group can be both
-     * leaderless and stalled, so only the larger of those two counts is added.
+     * leaderless and stalled, so only the larger of those two counts is added to the stopped groups.
      */
     private static int outOfService(HostStatus host) {
         return count(host, Reason.GROUPS_STOPPED)

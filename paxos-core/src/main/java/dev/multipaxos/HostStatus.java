@@ -222,8 +222,8 @@ public record HostStatus(
     }
 
     /**
-     * {@return a copy for readers who may not see individual groups} The copy has all counts, but no names of groups
-     * and no descriptions of their failures.
+     * {@return a copy for readers who are not allowed to see individual groups} The copy has all counts, but no names
+     * of groups and no descriptions of their failures.
      */
     public HostStatus withoutGroupNames() {
         return new HostStatus(

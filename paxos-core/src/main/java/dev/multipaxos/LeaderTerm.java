@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
  * One uninterrupted period in which this member leads; see {@link LocalGroup#whileLeading}. Thread-safe.
  *
  * <p>The {@code propose} methods submit a command only during this term. The command is never forwarded or resent to a
- * later leader. When the term is over, a call fails with {@link PaxosException.NotExecuted}. If the call's command is
- * already in a log slot, the call fails with {@link PaxosException.OutcomeUnknown} instead, because a later leader may
- * still commit that command.
+ * later leader. Once the term is over, pending and new calls fail with {@link PaxosException.NotExecuted}. If a pending
+ * call's command is already in a log slot, the call fails with {@link PaxosException.OutcomeUnknown} instead, because a
+ * later leader may still commit that command.
  *
  * @param <C> the type of commands
  * @param <R> the type of results

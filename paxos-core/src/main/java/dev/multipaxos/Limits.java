@@ -203,8 +203,8 @@ public record Limits(
     }
 
     /**
-     * {@return the maximum bytes of chosen and applied slots that stay in memory for lagging members} Older slots are
-     * read from the journal.
+     * {@return the maximum total size of the chosen and applied slots that stay in memory for lagging members} Older
+     * slots are read from the journal.
      */
     public long retainedBytes() {
         return parts(2);

@@ -81,7 +81,7 @@ public interface LocalGroup<C, R> extends GroupHandle<C, R> {
      * a callback thread, after this member has applied all commands that were chosen before the term.
      *
      * @param work starts the work, and arranges for it to stop when {@link LeaderTerm#ended} completes
-     * @return the registration. It ends when the caller closes it or {@code work} throws. It also ends when this
+     * @return the registration. It ends when the caller closes it, or when {@code work} throws. It also ends when this
      *     replica stops or moves to another host. {@link Watch#ended} reports the reason
      */
     default Watch whileLeading(Consumer<? super LeaderTerm<C, R>> work) {

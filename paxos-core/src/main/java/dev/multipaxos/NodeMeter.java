@@ -31,8 +31,8 @@ public interface NodeMeter extends NodeListener {
     default void readAnswered(Consistency consistency, long nanos) {}
 
     /**
-     * Called when a request of any kind by this node's application has failed or was rejected. This method may also run
-     * on the application's threads.
+     * Called when a request of any kind by this node's application has failed or was rejected. This method can run on
+     * the node's threads or on the application's threads.
      *
      * @param cause the exception that the caller receives: a {@link PaxosException}, or an exception that a query threw
      */

@@ -132,9 +132,9 @@ public final class NodeStatus extends NodeStatusProperties {
         long pendingBytes();
 
         /**
-         * {@return the total bytes of payload in memory} This includes pending requests, received frames, slots and the
-         * results that sessions cache. The total can exceed {@link Limits#memoryBytes} only by the size of the data
-         * that is passing from one of these categories to another.
+         * {@return the total bytes of payload in memory} This includes pending requests, received frames (network
+         * messages), slots and the results that sessions cache. The total can exceed {@link Limits#memoryBytes} only by
+         * the size of the data that is passing from one of these categories to another.
          */
         long memoryBytes();
 
@@ -145,8 +145,8 @@ public final class NodeStatus extends NodeStatusProperties {
         int sessions();
 
         /**
-         * {@return the number of frames dropped since the node started, either because they were misaddressed or
-         * because a queue was full}
+         * {@return the number of frames (network messages) dropped since the node started, either because they were
+         * misaddressed or because a queue was full}
          */
         long framesDropped();
     }

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A variant of {@link Lanes} that keeps its state in its own store. The store is one file, which is replaced after each
- * slot. There is no fsync, because the tests kill processes and never the machine.
+ * A variant of the state machine {@link Lanes} that keeps its state in its own store. The store is one file, which is
+ * replaced after each slot. There is no fsync, because the tests kill processes and never the machine.
  */
 final class StoredLanes implements DurableStateMachine<String, String> {
 

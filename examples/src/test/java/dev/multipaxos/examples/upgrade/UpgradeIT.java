@@ -60,7 +60,7 @@ class UpgradeIT {
         return Version.earlier();
     }
 
-    /** {@return the versions with membership changes, durable state machines, hosts, SQL and ranges} */
+    /** {@return the earlier versions that support membership changes, durable state machines, hosts, SQL and ranges} */
     static List<String> versionsWithServices() throws IOException {
         return versions().stream().filter(Version::hasServices).toList();
     }
@@ -279,7 +279,7 @@ class UpgradeIT {
 
         catchUpBySnapshot(1, today(version), earlier(version));
         catchUpBySnapshot(1, earlier(version), today(version));
-        // "set up" requests the SQL migrations again. It must succeed although they have already been applied.
+        // The command "set up" runs the SQL migrations again. It must succeed although they are already applied.
         assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE);
         jdbc.assertWritesAreRefused();
 

@@ -59,8 +59,8 @@ public final class Json {
                 .visibility(PropertyAccessor.GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-                // Omit null fields. Older members reject unknown fields, so they can decode a value with a newly added
-                // field only if that field is null and left out.
+                // Omit null fields. Older members reject unknown fields. They can decode a value only if its newly
+                // added fields are null, and therefore omitted.
                 .defaultPropertyInclusion(
                         JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
                 .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)

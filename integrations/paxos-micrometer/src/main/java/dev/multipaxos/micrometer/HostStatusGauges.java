@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Registers the gauges that only a host has. {@link StatusGauges} registers those that nodes have too. */
+/** Registers the gauges that only a host has. {@link StatusGauges} registers the gauges common to nodes and hosts. */
 final class HostStatusGauges {
 
     private static final List<Reason> GROUP_PROBLEMS = List.of(

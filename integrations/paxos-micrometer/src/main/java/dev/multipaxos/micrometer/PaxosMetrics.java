@@ -19,9 +19,9 @@ import java.util.function.BiConsumer;
  * {@code docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so
  * members of one cluster may share a registry.
  *
- * <p>A host has the metrics of a node, with the tag {@code group="hosts"}, and additional metrics whose names begin
- * with {@code paxos.host}. The additional metrics have no {@code group} tag. The number of metrics does not grow with
- * the number of groups.
+ * <p>A host publishes the same metrics as a node, with the tag {@code group="hosts"}. It also has additional metrics
+ * whose names begin with {@code paxos.host}. The additional metrics have no {@code group} tag. The number of metrics
+ * does not grow with the number of groups.
  *
  * <p>The metrics of a stopped or closed member report the member as stopped. They remain registered until this object
  * is closed, or until they are replaced by the metrics of another member with the same tags. Because of this
@@ -143,8 +143,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Registers the meters again once the node has been assigned its id, because the id is the value of their
-     * {@code member} tag. Has no effect if the metrics have been closed.
+     * Registers the meters again to update their {@code member} tag, which holds the node's id. This is needed if the
+     * node had no id yet when they were first registered. Has no effect if the metrics have been closed.
      */
     private synchronized void rebind(MeterRegistry registry, List<Runnable> undo) {
         if (ends.removeAll(undo)) {

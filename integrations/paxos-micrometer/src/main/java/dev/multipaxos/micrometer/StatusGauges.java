@@ -277,8 +277,8 @@ final class StatusGauges {
     }
 
     /**
-     * Updates the peer gauges when a membership change is chosen. The node's status is not used here, because it shows
-     * the change only after the change has been applied.
+     * Updates the peer gauges when a membership change is chosen. The node's status is not used here, because a change
+     * appears in the status only after it has been applied.
      */
     synchronized void membersChanged(Set<Integer> members) {
         hasSeenChange = true;

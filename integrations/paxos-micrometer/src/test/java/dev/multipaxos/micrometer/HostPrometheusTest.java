@@ -122,9 +122,9 @@ class HostPrometheusTest {
             Cluster.await(prometheus::isReady);
             Set<String> queries = PrometheusTest.dashboard();
             queries.addAll(PrometheusTest.alerts());
-            // Skip the queries that return no data here. The alert that filters with "group!=" does not apply to hosts.
-            // The time of the latest snapshot is missing too, because the catalog (the group that lists all other
-            // groups) takes its first snapshot only when the journal is compacted.
+            // Skip the queries that return no data here. One alert excludes hosts with the filter group!="hosts". The
+            // time of the latest snapshot is missing too, because the catalog (the group that lists all other groups)
+            // takes its first snapshot only when the journal is compacted.
             queries.removeIf(query -> query.contains("group!=") || query.contains("paxos_snapshot_time_seconds"));
             for (String query : queries) {
                 while (!hasNumber(prometheus.query(query))) {

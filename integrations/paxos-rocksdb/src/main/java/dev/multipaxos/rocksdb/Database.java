@@ -83,7 +83,10 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** RocksDB must open all existing families, including those of an import or of a later application version. */
+    /**
+     * Lists the declared column families and those on disk, because RocksDB must open all existing families. Undeclared
+     * families can come from an imported database or from a later version of the application.
+     */
     private List<Bytes> familyNames() throws RocksDBException {
         Set<Bytes> names =
                 new LinkedHashSet<>(List.of(Bytes.utf8(RocksReader.DEFAULT_FAMILY), Bytes.utf8(LIBRARY_FAMILY)));

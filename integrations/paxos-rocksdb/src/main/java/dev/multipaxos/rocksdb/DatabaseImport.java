@@ -139,7 +139,8 @@ final class DatabaseImport {
 
     /**
      * Checks that the source is not open elsewhere, by trying to open it with {@code errorIfExists}. The attempt always
-     * fails, but RocksDB takes its lock first, so the error shows whether the lock was free.
+     * fails. RocksDB takes the database's lock before it checks that option, so the error shows whether the lock was
+     * free.
      */
     private void checkClosed() throws IOException {
         if (!Files.exists(source.resolve("LOCK"))) {

@@ -104,11 +104,11 @@ final class DatabaseOptions implements AutoCloseable {
     }
 
     /**
-     * Returns options that keep RocksDB from rewriting the files in its bottom level. By default, the release of a
-     * RocksDB snapshot makes RocksDB rewrite each such file whose keys still have sequence numbers. Every query reads
-     * from a RocksDB snapshot and then releases it, so the first query would rewrite an imported database on every
-     * member. The members would then have no file in common, so a transfer of the state between members could not skip
-     * any file.
+     * Returns options that keep RocksDB from rewriting the files in its bottom level. By default, whenever a RocksDB
+     * snapshot is released, RocksDB rewrites the bottom-level files whose keys still have sequence numbers. Every query
+     * reads from a RocksDB snapshot and then releases it, so the first query would rewrite an imported database on
+     * every member. The members would then have no file in common, so a transfer of the state between members could not
+     * skip any file.
      */
     private static ColumnFamilyOptions withStableBottomLevel() {
         Properties option = new Properties(); // The Java API has no setter for this option.

@@ -124,7 +124,10 @@ final class EntryLog {
         }
     }
 
-    /** Durably replaces the records of a database that is not in use yet. With slot 0, no record remains. */
+    /**
+     * Durably replaces all records with one complete record, or with none if the slot is 0. The database must not be in
+     * use yet.
+     */
     static void replace(Database database, long slot, List<Entry> all) {
         delete(database, 0, Long.MAX_VALUE);
         try {

@@ -48,7 +48,7 @@ public final class KeyRange {
         return between(prefix, end);
     }
 
-    /** {@return the same keys in the opposite order} */
+    /** {@return a copy of this range with the scan direction reversed} */
     public KeyRange reversed() {
         return new KeyRange(from, before, !isReversed);
     }

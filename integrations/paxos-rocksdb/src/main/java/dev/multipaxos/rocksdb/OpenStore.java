@@ -180,7 +180,7 @@ final class OpenStore {
         }
     }
 
-    /** Closes and deletes the database as soon as its views are closed, because a snapshot has replaced it. */
+    /** Called when a snapshot has replaced the database. Closes and deletes the database once its views are closed. */
     void retire() {
         isRetired = true;
         release();

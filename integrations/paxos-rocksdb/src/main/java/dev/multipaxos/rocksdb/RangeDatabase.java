@@ -32,8 +32,8 @@ final class RangeDatabase implements RangeStore.Open {
     private static final int PAGE_BYTES = 128 << 10;
 
     /**
-     * All ranges of a host usually request a flush at about the same time. A flush starts after this delay, so that one
-     * flush serves all those requests.
+     * The delay before a requested flush starts. All ranges of a host usually request a flush at about the same time,
+     * and the delay lets one flush serve all those requests.
      */
     private static final long FLUSH_DELAY_MILLIS = 20;
 

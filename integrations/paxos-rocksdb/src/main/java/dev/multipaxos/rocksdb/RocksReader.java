@@ -68,8 +68,8 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     }
 
     /**
-     * Reads the rows of a range lazily and in order. A transaction may write during its scan; the scan then continues
-     * after the last key that it returned.
+     * Reads the rows of a range lazily and in order. A transaction is allowed to write during a scan; the scan then
+     * continues after the last key that it returned.
      *
      * @param family the column family
      * @param range the keys

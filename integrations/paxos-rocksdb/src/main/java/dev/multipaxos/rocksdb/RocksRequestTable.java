@@ -47,7 +47,8 @@ public final class RocksRequestTable<R> {
      * Creates a table.
      *
      * @param results the codec for results
-     * @param retention how long after its creation an id can be used; it must be the same on all members
+     * @param retention how long a request id stays valid after it was created. The value must be the same on all
+     *     members
      */
     public RocksRequestTable(Codec<R> results, Duration retention) {
         if (retention.toMillis() < 1) {

@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
 /**
  * A state machine whose state is a RocksDB database. A subclass applies commands to a transaction and runs queries on a
  * view. This class opens, flushes, transfers, compares and closes the database. RocksDB's write-ahead log is off: after
- * a crash, the node applies the commands since the last flush again, from its own journal.
+ * a crash, the node replays the unflushed commands from its own journal.
  *
  * <p>If the disk is full or the database is corrupt, this member stops with a {@link StoreFailedException}, even if the
  * subclass catches that exception.
@@ -174,7 +174,7 @@ public abstract class RocksStateMachine<C, R>
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
         } catch (StoreFailedException e) {
-            // Only corruption may stop this member, so report other failures as an IOException. A lagging member can
+            // Stop this member only for corruption, and report other failures as an IOException. A lagging member can
             // make all other members take and verify a checkpoint. If a lack of resources during the verification were
             // fatal, all of those members could stop.
             if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {

@@ -75,7 +75,8 @@ public final class RocksStore {
      * {@return a store with further database options} The node fails to start if an option could make the replicas
      * diverge.
      *
-     * @param change modifies the defaults each time a database or a checkpoint is opened, on any thread
+     * @param change a function that modifies the default options. It runs on any thread, each time a database or a
+     *     checkpoint is opened
      */
     public RocksStore withOptions(Consumer<DBOptions> change) {
         return new RocksStore(directory, isHosted, families, options.andThen(change), familyOptions, memory, source);

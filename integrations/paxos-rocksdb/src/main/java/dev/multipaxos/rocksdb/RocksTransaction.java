@@ -10,8 +10,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatchWithIndex;
 
 /**
- * Changes the state of a {@link RocksStateMachine}. Reads see all earlier writes. The writes of a slot are held in
- * native memory, and reach the database atomically when the slot ends.
+ * Changes the state of a {@link RocksStateMachine}. A read sees every write that was made before it. The writes of a
+ * slot are held in native memory, and reach the database atomically when the slot ends.
  */
 public final class RocksTransaction extends RocksReader {
     /** The approximate memory that a row needs in a write buffer, besides its key and value. */

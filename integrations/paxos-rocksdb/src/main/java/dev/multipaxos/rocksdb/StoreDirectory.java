@@ -47,7 +47,7 @@ record StoreDirectory(Path root) {
 
     /**
      * Returns the path of the current database, with symbolic links resolved. Within a process, RocksDB's lock compares
-     * only path names, so it would not detect a database that is opened twice under different names.
+     * only path names. With unresolved links, the lock would not detect that one database is opened under two names.
      */
     Path current() throws IOException {
         List<Path> all = databases();

@@ -28,7 +28,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.rocksdb.ColumnFamilyOptions;
 
-/** A member in its own JVM, with a heap of 256 MiB. It runs each line of its input as a local query. */
+/** A member in its own JVM, with a heap of 256 MiB. It runs each line of its input as a linearizable read. */
 final class MemberProcess {
     static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -36,7 +36,10 @@ final class MemberProcess {
     private final Path output;
     private int requests;
 
-    /** Starts a member. It bootstraps a cluster from the database {@code old} if that exists, and otherwise joins. */
+    /**
+     * Starts a member. If the directory contains a database named {@code old}, the member bootstraps a cluster from
+     * that database. Otherwise it joins a running cluster.
+     */
     MemberProcess(Path directory, int id, List<String> addresses, int stateMiB) throws IOException {
         output = Files.createTempFile(directory, "member-" + id + "-", ".out");
         // A killed process leaves its copy of the native library in the temporary directory.
@@ -102,7 +105,10 @@ final class MemberProcess {
         }
     }
 
-    /** Scans for at least two seconds and until ten more slots are applied, and returns the number of those slots. */
+    /**
+     * Keeps scanning until two seconds have passed and the node has applied ten more slots. Returns the number of slots
+     * that were applied meanwhile.
+     */
     private static String slowRead(PaxosNode<?, ?> node, RocksView view) {
         long begun = System.nanoTime();
         long first = node.status().log().executedSlot();

@@ -208,7 +208,7 @@ class RocksDrillIT {
         return Math.round(1_000.0 * Long.parseLong(line.group(2)) / Long.parseLong(line.group(1))) / 10.0;
     }
 
-    /** Runs increments. Each result shows that all earlier increments were applied exactly once. */
+    /** Increments a counter repeatedly. Each result shows that all previous increments were applied exactly once. */
     private long load() {
         long acknowledged = 0;
         while (!isLoadOver) {

@@ -81,8 +81,8 @@ class RocksNodesTest {
 
     /**
      * Starts a node without RocksDB compactions, for a test that corrupts a file of the store. A compaction could leave
-     * an unused copy of the rows on disk, which the test might corrupt instead. It could also detect the corruption
-     * before the test reads the corrupt file.
+     * an unused copy of the rows on disk, which the test might corrupt instead. A compaction could also detect the
+     * corruption before the test reads the corrupt file.
      */
     private PaxosNode<String, String> startWithoutCompaction(int id) {
         return start(

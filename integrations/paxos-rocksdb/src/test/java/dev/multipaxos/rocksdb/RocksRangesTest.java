@@ -91,7 +91,7 @@ class RocksRangesTest {
         }
     }
 
-    /** Waits until any one server can be stopped, and compares all data. */
+    /** Waits until each server reports that it is safe to stop, and then compares all data. */
     private void awaitCaughtUp() {
         await().atMost(LONG)
                 .untilAsserted(() -> assertThat(servers.values()).allSatisfy(server -> {

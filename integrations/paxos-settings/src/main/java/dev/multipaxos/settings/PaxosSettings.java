@@ -46,7 +46,7 @@ public final class PaxosSettings {
         return new PaxosSettings(Values.of(source));
     }
 
-    /** {@return the settings in the properties, including their defaults} */
+    /** {@return the settings in a {@link Properties} object, including those in its table of defaults} */
     public static PaxosSettings from(Properties properties) {
         Map<String, String> source = new HashMap<>();
         properties.stringPropertyNames().forEach(name -> source.put(name, properties.getProperty(name)));

@@ -25,7 +25,7 @@ final class Values {
         Values values = new Values();
         List<String> problems = new ArrayList<>();
         new TreeMap<>(source).forEach((written, text) -> {
-            // Properties.load leaves a byte order mark in the first key, decoded as UTF-8 or as Latin-1.
+            // Properties.load leaves a byte order mark in the first key. The mark may be decoded as UTF-8 or Latin-1.
             String name =
                     written.replaceFirst("^(\\x{FEFF}|\\xEF\\xBB\\xBF)", "").strip();
             if (!name.matches("(?i)multipaxos[._].*")

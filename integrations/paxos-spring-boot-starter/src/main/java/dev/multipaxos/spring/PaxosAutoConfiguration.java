@@ -113,7 +113,7 @@ public final class PaxosAutoConfiguration {
                     .start();
         }
 
-        /** Exposes the database's node as a bean. Spring must not close this bean, because the database does. */
+        /** Exposes the database's node as a bean. Spring must not close this bean, because the database closes it. */
         @Bean(destroyMethod = "")
         PaxosNode<?, ?> paxosDatabaseNode(SqlDatabase database) {
             return database.node();

@@ -30,7 +30,7 @@ interface Deployment {
         return List.of(ProcessCluster.SHARED, EmbeddedCluster.SHARED);
     }
 
-    /** {@return a new directory for the data and logs of a cluster, which {@code mvn clean} deletes} */
+    /** {@return a new directory for the data and logs of a cluster} {@code mvn clean} deletes the directory. */
     static Path newDirectory(String prefix) {
         Path clusters = Path.of(System.getProperty("basedir", "."), "target", "clusters");
         try {

@@ -30,7 +30,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 class LiquibaseIT {
     static final String CHANGELOG = "liquibase/changelog.yaml";
 
-    /** Liquibase renames a table to rebuild it. With these settings, the references to that table stay unchanged. */
+    /**
+     * To rebuild a table, Liquibase first renames it. These settings keep the foreign keys of other tables from
+     * following the rename.
+     */
     static final String SETTINGS = "foreignKeys=false&legacyAlterTable=true";
 
     private final Deployment deployment;
