@@ -4,8 +4,8 @@ import dev.multipaxos.core.Replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects outages. An outage is a period in which clients could not renew their sessions, because this leader could not
- * have got their keep-alives chosen. The time before the leader was elected counts as an outage, and so does a pause of
+ * Detects outages. An outage is a period in which clients could not renew their sessions, because this leader was
+ * unable to get keep-alives chosen. The time before the leader was elected counts as an outage, and so does a pause of
  * its process. The same applies to a period longer than {@link LogClock#NEAR_MILLIS} in which the leader refused
  * proposals, or in which none of its proposals was chosen. Owned by the event loop.
  */
@@ -35,8 +35,8 @@ final class OutageDetector {
     }
 
     /**
-     * Records the progress of the leader's proposals. Also call this method directly after proposing, because on a host
-     * a group's event loop might not run another iteration.
+     * Records the progress of the leader's proposals. Also call this method directly after proposing, because a group
+     * on a host might not run another iteration of its event loop soon.
      */
     void track(Replica leader, long nowNanos) {
         if (!waiting || leader.chosenUpTo() != chosenUpTo) {

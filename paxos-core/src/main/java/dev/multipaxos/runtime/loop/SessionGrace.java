@@ -256,8 +256,8 @@ public final class SessionGrace {
             return new Rounds(ids, marker, endMillis, endMillis);
         } else if ((endMillis - beginMillis) / timeoutMillis < ROUNDS_MAX) {
             // These keep-alives omit the marker that identifies a renewal after an outage (Sessions.graceMarker), so
-            // they look like the clients' own. A leader that takes over between two rounds therefore does not count the
-            // earlier rounds as client inactivity.
+            // they look like the clients' own. Otherwise a leader that takes over between two rounds would count the
+            // log time that the earlier rounds added as time in which the clients were inactive.
             return new Rounds(ids, 0, beginMillis, endMillis);
         }
         LOG.warn(

@@ -40,8 +40,8 @@ public final class SessionRefresh {
     /**
      * Begins a renewal by requesting the list of sessions, unless a renewal is in progress. After the renewal, log time
      * may advance only a limited distance beyond the log time at which the list was requested. A renewal therefore
-     * gains little while log time is stale. In that case this method instead requests a batch that brings log time up
-     * to date.
+     * gains little if log time is already far behind (stale). In that case this method instead requests a batch that
+     * brings log time up to date.
      *
      * @param sinceMillis the earliest log time that is not stale
      */

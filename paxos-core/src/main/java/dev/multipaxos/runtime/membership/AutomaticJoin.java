@@ -63,7 +63,7 @@ public final class AutomaticJoin {
                         && predecessors().isEmpty());
     }
 
-    /** {@return the hosts whose address this host has taken over, and which the cluster still needs} */
+    /** {@return the earlier hosts that had this host's address and are still members of the cluster} */
     public List<Integer> predecessors() {
         int self = identity.node();
         return identity.group() != BootstrapConfig.CATALOG || identity.isFounder(self)

@@ -51,7 +51,8 @@ public record DiscoveryService(
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // A caller has no name if there is no authorizer, or if the transport accepts plaintext even from members.
+        // A caller has no name if there is no authorizer, or if the caller has connected without TLS. In both cases,
+        // the caller could be a member.
         String problem = caller.name().isEmpty() || Permission.isMember(caller)
                 ? proposer.problem()
                 : "the certificate of " + caller.name() + " identifies a client, not a member";

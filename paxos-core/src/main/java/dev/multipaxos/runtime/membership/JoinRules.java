@@ -74,10 +74,10 @@ record JoinRules(NodeIdentity leader, AddressBook addresses, Set<Integer> connec
     }
 
     /**
-     * {@return the storage id to record for a node; 0 if the change must wait for the node} A lost member gets
-     * {@link #LOST_STORAGE} if its id is unknown and a reachable node has taken over its address. A change needs the
-     * storage ids of all members that remain. Without the placeholder, two lost initial members could never be
-     * replaced, because replacing either one would need the id of the other.
+     * {@return the storage id to record for a node; 0 if the change must wait for the node} The result is the
+     * placeholder {@link #LOST_STORAGE} if the node is unreachable, its storage id is unknown, and a reachable node has
+     * taken over its address. A change needs the storage ids of all members that remain. Without the placeholder, two
+     * lost initial members could never be replaced, because replacing either one would need the id of the other.
      */
     long storage(int node) {
         long known = knownStorage.applyAsLong(node);

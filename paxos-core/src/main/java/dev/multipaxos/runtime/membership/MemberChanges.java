@@ -392,8 +392,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * Returns a node's storage id. This method does not use the id that was recorded during the handshake. That id may
-     * belong to a second process with the same node id, which was never allowed to vote.
+     * Returns a node's storage id. This method does not use the id that was recorded during the handshake. That id
+     * might belong to a second process with the same node id, which was never allowed to vote.
      */
     private long storage(Register register, int node) {
         long named = register.members().storage(node);

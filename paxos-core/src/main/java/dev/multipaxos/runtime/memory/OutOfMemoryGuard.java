@@ -158,6 +158,6 @@ public final class OutOfMemoryGuard {
 
     private static void pause(long nanos) {
         LockSupport.parkNanos(nanos);
-        Thread.interrupted(); // The flag would prevent the next pause.
+        Thread.interrupted(); // An interrupt would end the next pause.
     }
 }

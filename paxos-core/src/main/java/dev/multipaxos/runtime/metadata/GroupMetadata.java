@@ -43,7 +43,7 @@ public final class GroupMetadata {
     private boolean isChanged; // Only the apply thread uses this field.
 
     /**
-     * Registers a listener for the update that the token identifies. When that update is executed, the listener
+     * Registers a listener for the update whose id is {@code token}. When that update is executed, the listener
      * receives the last assigned node id, on the apply thread.
      */
     public synchronized void await(long token, IntConsumer executed) {

@@ -63,7 +63,7 @@ final class ApplyWakeupPolicy {
 
     /**
      * Returns whether the loop may be waiting for capacity. The execution of slots frees up memory and space in the
-     * ring, and allows the session to have more pending commands.
+     * ring, and allows this node's session to have more pending commands.
      */
     private boolean mayWaitForCapacity() {
         return parts.proposals().hasUnsent()

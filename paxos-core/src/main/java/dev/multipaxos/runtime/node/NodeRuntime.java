@@ -50,8 +50,9 @@ import org.slf4j.LoggerFactory;
  * A member with its own port, threads and shutdown. Either a failure or {@link #close} causes the shutdown, which
  * happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all pending calls
  * and closes the transport. Then the journal and the state machine finish their current work. Finally, {@link #close}
- * closes the storage. The node has no threads until {@link #run} is called. A simulation never calls it, and neither
- * does a host for the node of its catalog. They run the loop and the jobs themselves. Thread-safe.
+ * closes the storage. The node has no threads until {@link #run} is called. That method is never called in a
+ * simulation, or on the node that holds a host's catalog (the list of all groups). The simulation or the host runs the
+ * loop and the jobs instead. Thread-safe.
  *
  * @param <C> the command type
  * @param <R> the result type

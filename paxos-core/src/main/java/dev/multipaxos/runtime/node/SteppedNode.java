@@ -162,7 +162,7 @@ public final class SteppedNode<C, R> {
         parts.reader().serveNext();
     }
 
-    /** {@return whether a captured state waits to be written} */
+    /** {@return whether a captured state waits to be written as a snapshot} */
     public boolean hasCaptured() {
         return parts.snapshotJob().hasWork();
     }

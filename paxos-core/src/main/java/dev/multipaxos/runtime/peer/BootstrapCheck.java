@@ -53,9 +53,9 @@ public record BootstrapCheck(
         BootstrapConfig asWritten = configured(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            // This storage implementation does not return its founding record, and compares the records itself. Do not
-            // normalize the addresses, because the stored record may come from an earlier version, which stored them as
-            // given.
+            // This storage implementation does not return its stored founding record. Instead, the storage itself
+            // compares that record with the configured one. Do not normalize the addresses, because the stored record
+            // may come from an earlier version, which stored them as given.
             return of(asWritten);
         }
         BootstrapConfig configured = withAddresses(asWritten, Address::plain);

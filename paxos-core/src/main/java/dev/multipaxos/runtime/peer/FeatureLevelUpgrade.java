@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 
 /**
  * Raises the cluster's feature levels through the log. The levels are four numbers: the library's level, the
- * application's version, and the maximum sizes of a value and of a frame. The levels are raised when three conditions
- * hold: this node leads, this node needs higher levels than those recorded in the log, and every member has announced
- * support for the higher levels since it last started. Owned by the event loop.
+ * application's version, and the maximum sizes of a value and of a frame (a network message). The levels are raised
+ * when three conditions hold: this node leads, this node needs higher levels than those recorded in the log, and every
+ * member has announced support for the higher levels since it last started. Owned by the event loop.
  */
 public final class FeatureLevelUpgrade {
     private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
@@ -222,7 +222,8 @@ public final class FeatureLevelUpgrade {
 
     /**
      * {@return the levels that all members support; {@link FeatureLevels#NONE} if any member is offline or does not
-     * support raising levels} On hosts, an offline member instead counts with the levels that {@link #trust} describes.
+     * support raising levels} On hosts, an offline member is instead assumed to support the levels that {@link #trust}
+     * describes.
      */
     private FeatureLevels common(FeatureLevels known) {
         Set<Integer> reached = connected.get();

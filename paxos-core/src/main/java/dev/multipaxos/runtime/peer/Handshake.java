@@ -25,12 +25,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which peers may connect to this node, and validates their frames. When a peer first connects, this node
- * records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the peer's messages are
- * ignored until the pin is durable. A peer is refused permanently if it returns with a different data directory or with
- * a stale copy of the pinned directory. Such a peer has lost durable state, and must not vote as if it still had that
- * state. A peer is also refused for as long as it lacks the feature levels that the log requires or is about to
- * require. Thread-safe.
+ * Decides which peers may connect to this node, and validates their frames (network messages). When a peer first
+ * connects, this node records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the
+ * peer's messages are ignored until the pin is durable. A peer is refused permanently if it returns with a different
+ * data directory or with a stale copy of the pinned directory. Such a peer has lost durable state, and must not vote as
+ * if it still had that state. A peer is also refused for as long as it lacks the feature levels that the log requires
+ * or is about to require. Thread-safe.
  */
 public final class Handshake {
 
@@ -297,7 +297,7 @@ public final class Handshake {
     /**
      * {@return whether a peer's state is known to come from this cluster's log} For that, the peer must run a library
      * version that refuses to start if the state machine's database comes from another cluster. Also, if this node
-     * knows the cluster's {@link InstanceId}, the peer must know one too.
+     * knows the cluster's {@link InstanceId}, the peer must also know an instance id.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);
@@ -454,8 +454,8 @@ public final class Handshake {
     }
 
     /**
-     * The advice covers two causes, which this node cannot tell apart: the address may be wrong, or a new node may have
-     * taken it over to replace a member, before that change is proposed.
+     * The advice covers two causes, which this node cannot tell apart: either the address is wrong, or a new node has
+     * taken over a member's address and the change that replaces the member is not proposed yet.
      */
     private static String addressAdvice(int found, int intended) {
         return ". This is expected while node " + found + " replaces node " + intended

@@ -67,8 +67,8 @@ final class KnownStorage {
 
     /**
      * Checks the state announced in a handshake against earlier runs of the storage. Positions within one run are not
-     * compared, because a run has several connections and a handshake on one connection may be older than frames
-     * already received on another connection.
+     * compared, because a run has several connections and a handshake on one connection may be older than messages that
+     * were already received on another connection.
      *
      * @param life the boot count
      * @param id a number unique to the run, or 0; two runs with equal boot counts and different ids reveal a copied
@@ -148,7 +148,7 @@ final class KnownStorage {
         return instanceId;
     }
 
-    /** Records the journal position from a frame. */
+    /** Records the journal position from a message of the peer. */
     synchronized void seen(long at) {
         position = Math.max(position, at);
     }

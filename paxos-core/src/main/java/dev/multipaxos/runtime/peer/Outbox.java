@@ -13,7 +13,10 @@ import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.function.IntPredicate;
 
-/** Adds envelopes to frames and sends them, with one flush for any number of frames. Owned by the event loop. */
+/**
+ * Adds an envelope (header) to each message and sends the message. One flush covers any number of messages. Owned by
+ * the event loop.
+ */
 public final class Outbox implements Driver.Network {
 
     private final Transport transport;

@@ -20,7 +20,7 @@ final class JournalHold {
      */
     private static final int SNAPSHOTS = 4;
 
-    // At most this many marks are recorded while the journal grows by usualBytesMax.
+    // At most this many journal positions (marks) are recorded while the journal grows by usualBytesMax.
     private static final int MARKS = 16;
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */

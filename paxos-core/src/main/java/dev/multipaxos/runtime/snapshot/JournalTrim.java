@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 /**
  * Decides which part of the journal may be truncated. Slots may be truncated if a snapshot or the state machine's own
  * store covers them. However, if a member is receiving a snapshot, the journal retains the slots after that snapshot
- * for as long as this member needs them. If the journal is corrupt or disk space is low, no log is retained for members
- * that merely lag. Owned by the event loop.
+ * for as long as the receiver needs them. If the journal is corrupt or disk space is low, no log is retained for
+ * members that merely lag. Owned by the event loop.
  */
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
@@ -118,9 +118,9 @@ public final class JournalTrim {
      * after {@code position}.
      */
     void stored(long slot, long position) {
-        // A snapshot is useless once the log after it is gone. Delete only the snapshots that end before the slot of
-        // the previous trim. A later snapshot stays useful even after this trim, because the storage retains the end of
-        // the trimmed log for a while. A member may be about to request such a snapshot.
+        // A snapshot is useless once the log after it is gone. The storage retains the end of the trimmed log for a
+        // while, so a recent snapshot stays useful after this trim, and a member may be about to request it. Therefore
+        // delete only the snapshots that end before the slot of the previous trim.
         long obsolete = Math.min(slot, trimmedUpTo);
         if (obsolete > 0) {
             discardedUpTo = Math.max(discardedUpTo, obsolete - 1);

@@ -5,9 +5,9 @@ import dev.multipaxos.runtime.execution.Applier;
 
 /**
  * Decides when a snapshot must replace data that the disk has lost. Such a repair snapshot is taken even if no command
- * was executed since the last snapshot, and is retried if it fails. Afterwards every trim deletes the corrupt part of
- * the journal as soon as that part is obsolete and no longer lies in the segment that is being written ({@link
- * JournalTrim}). Owned by the event loop.
+ * was executed since the last snapshot, and is retried if it fails. {@link JournalTrim} then deletes the corrupt part
+ * of the journal, once that part is obsolete and no longer lies in the segment that is being written. Owned by the
+ * event loop.
  */
 final class Repair {
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves this node's snapshots to operators that copy them. A snapshot is sent in chunks, under the same rate limit as
- * transfers to members. A snapshot that is being copied is retained until no request for it has arrived within a
- * timeout. Owned by the thread of {@link TransferJob}.
+ * transfers to members. A snapshot that is being copied is retained, and is released after a timeout without requests
+ * for it. Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotExporter {
 

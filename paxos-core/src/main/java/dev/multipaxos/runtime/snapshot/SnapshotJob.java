@@ -102,7 +102,10 @@ public final class SnapshotJob implements Job {
         state.release();
     }
 
-    /** {@return the slot of the newest snapshot that still exists} A checkpoint is deleted soon after its use. */
+    /**
+     * {@return the slot of the newest snapshot that still exists} A checkpoint (a snapshot that consists of database
+     * files) is deleted soon after its use.
+     */
     long availableSlot(long newestSlot) {
         if (store instanceof CheckpointStore checkpoints) {
             SnapshotStore.Id newest = checkpoints.renewNewest();

@@ -132,7 +132,8 @@ final class SnapshotSender {
     /**
      * Offers a witness a snapshot that covers this slot. A standalone node takes no snapshot just for the witness,
      * because it will eventually take one anyway. A group on a host does take one, because waiting is costly there:
-     * until the witness has the snapshot, its host must copy the group's log each time it compacts its journal.
+     * until the witness has the snapshot, every compaction of the journal on the witness's host must copy the group's
+     * log.
      */
     void onWanted(int to, long fromSlot) {
         try {
@@ -152,8 +153,8 @@ final class SnapshotSender {
 
     private void offer(int to, SnapshotStore.Id id) {
         if (store instanceof CheckpointStore checkpoints) {
-            // Postpone the checkpoint's deletion. Otherwise the member's next catch-up request would cause a new
-            // checkpoint.
+            // Postpone the deletion of the checkpoint (a snapshot that consists of database files). Otherwise the
+            // member's next catch-up request would cause a new checkpoint.
             checkpoints.renewNewest();
         }
         host.sendMessage(to, new ControlMessage.SnapshotOffer(TransferJob.named(id)));

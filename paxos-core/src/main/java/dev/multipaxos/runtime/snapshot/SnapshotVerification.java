@@ -14,9 +14,9 @@ import org.slf4j.Logger;
  * unverified snapshot.
  *
  * <p>If the node has restored a complete snapshot at startup, the application's code is probably correct. In that case
- * the period is shorter: it ends once the log has grown beyond the size that is retained anyway. When the period ends,
- * the newest snapshot is promoted without having been restored. Later snapshots are no less reliable than that one, so
- * no new period begins until the node restarts. Owned by the event loop.
+ * the period is shorter: it ends once the log has grown beyond the size that {@link Retention} allows even without
+ * verification. When the period ends, the newest snapshot is promoted without having been restored. Later snapshots are
+ * no less reliable than that one, so no new period begins until the node restarts. Owned by the event loop.
  */
 final class SnapshotVerification {
     private static final Logger LOG = NodeLog.of(SnapshotVerification.class);

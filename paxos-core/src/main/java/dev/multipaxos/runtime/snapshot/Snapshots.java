@@ -66,7 +66,7 @@ public final class Snapshots {
     private boolean taking; // Whether a snapshot is being taken or promoted.
     private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
     private boolean wanted; // Whether a member needs the snapshot in progress.
-    private boolean isDueForSpace; // Whether a snapshot is due to free disk space.
+    private boolean isDueForSpace; // Whether low disk space calls for a snapshot.
     private boolean
             // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
             awaitsMemberSnapshot;

@@ -198,8 +198,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     @Override
     public void onMissing(int to, long fromSlot) {
-        // A node that lacks slots also asks itself, in order to check its own disk first. It needs no offer from
-        // itself.
+        // A node that lacks slots also sends a catch-up request to itself, in order to check its own disk first. It
+        // needs no offer from itself.
         if (to != identity.node()) {
             offer(now -> sender.onMissing(to, fromSlot));
         }
@@ -293,8 +293,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
-        // Also keep the log after the newest checkpoint. Hashing a checkpoint's files is slow, so a trim may be due
-        // before any receiver has requested the checkpoint.
+        // Also keep the log after the newest checkpoint (a snapshot that consists of database files). Hashing a
+        // checkpoint's files is slow, so a trim may be due before any receiver has requested the checkpoint.
         long afterCheckpoint = checkpoints == null ? Long.MAX_VALUE : checkpoints.neededSlot();
         return Math.min(sender.lowestNeeded(from), afterCheckpoint >= from ? afterCheckpoint : Long.MAX_VALUE);
     }

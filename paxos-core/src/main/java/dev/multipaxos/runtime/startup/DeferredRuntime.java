@@ -134,7 +134,7 @@ public final class DeferredRuntime<T> {
         runtime = started;
     }
 
-    /** Makes the waiting calls. */
+    /** Runs the calls that have waited for the runtime. */
     void started(T started) {
         runtime = started;
         for (Waiter<T> next = nextOrOpen(); next != null; next = nextOrOpen()) {

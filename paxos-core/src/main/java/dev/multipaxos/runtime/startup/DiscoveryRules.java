@@ -167,8 +167,8 @@ final class DiscoveryRules {
         }
         for (Initialized node : initialized.values()) {
             // If another initial member has an empty directory, that member has normally not started yet. But once any
-            // member may vote, the empty directory could be the replacement for a lost one. The lost directory may have
-            // held the only evidence that this node's id was already used.
+            // member is allowed to vote, the empty directory could be the replacement for a lost one. The lost
+            // directory may have held the only evidence that this node's id was already used.
             if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
                 return 0;
             }

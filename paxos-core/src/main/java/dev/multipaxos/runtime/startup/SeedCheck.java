@@ -97,8 +97,8 @@ public final class SeedCheck implements Participation {
      */
     public void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
-        // Read this before the results. A response is evaluated before its seed is removed from the awaited set. If the
-        // set is empty now, the results below are therefore complete.
+        // Read the awaited set before the results. A response is evaluated before its seed is removed from the awaited
+        // set. If the set is empty now, the results below are therefore complete.
         boolean isComplete = awaited.isEmpty();
         String reason = outdated;
         if (reason != null) {

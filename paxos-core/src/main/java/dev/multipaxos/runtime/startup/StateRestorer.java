@@ -65,8 +65,8 @@ final class StateRestorer {
             if (restored != null) {
                 checkAllWasRead(restored.slot());
                 if (restored.slot() < trimmedUpTo) {
-                    // The previous run was fetching lost slots from its peers (rebuilding) when it received this
-                    // snapshot, and stopped before it had fetched them all.
+                    // The previous run received this snapshot while fetching lost slots from its peers, and stopped
+                    // before it had fetched all of those slots.
                     LOG.warn(
                             "node {}: its snapshot ends at slot {}, but its log begins after slot {}; it"
                                     + " fetches the missing slots from the other members",

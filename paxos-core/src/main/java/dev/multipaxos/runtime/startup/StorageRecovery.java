@@ -175,7 +175,7 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks an initial member whose data directory was restored from another cluster, and that has not voted yet. The
+     * Checks an initial member that has not voted yet and whose data directory was restored from another cluster. The
      * member must hold the whole restored history, and must not hold any later slot of the old cluster.
      */
     private void checkRestored(BootstrapConfig.Origin origin, long begun, long executed) throws StorageException {

@@ -20,8 +20,8 @@ import java.util.TreeMap;
  * written.
  *
  * <ul>
- * <li>The binding of a store consists of a storage id and a cluster id. If the store has a binding, these ids must
- *     match this data directory and this cluster.
+ * <li>A store normally records a storage id and a cluster id, called its binding. These ids must match this data
+ *     directory and this cluster.
  * <li>A store that was written by an earlier version of the library has no binding. In that case, the directory must
  *     have a log, and the store's log time must not contradict the timestamps in that log.
  * <li>A store that reports {@link DurableStateMachine#EXISTING_DATA} is accepted only as the initial state of a cluster

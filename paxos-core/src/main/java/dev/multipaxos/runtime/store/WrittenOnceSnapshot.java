@@ -8,10 +8,10 @@ import java.io.UncheckedIOException;
 import org.slf4j.Logger;
 
 /**
- * Wraps a snapshot of a state machine's database that has no {@code close} method, and ensures that its {@code writeTo}
- * is called. Such a snapshot can release its transaction or its files only in {@code writeTo}. If the snapshot is
- * abandoned, {@link #close} therefore still calls {@code writeTo}, so that its cleanup code runs. The stream of that
- * call fails on the first write. Used by one thread at a time.
+ * Ensures that {@code writeTo} is called on a database snapshot that has no {@code close} method. Such a snapshot can
+ * release its transaction or its files only in {@code writeTo}. If the snapshot is abandoned, {@link #close} therefore
+ * still calls {@code writeTo}, so that its cleanup code runs. The stream of that call fails on the first write. Used by
+ * one thread at a time.
  */
 public final class WrittenOnceSnapshot implements Snapshot, AutoCloseable {
     private static final Logger LOG = NodeLog.of(WrittenOnceSnapshot.class);
