@@ -23,7 +23,7 @@ final class GroupView {
     private volatile long movedNanos;
     private volatile int lagSeconds;
     private long executedUpTo;
-    // A slot that was known to be chosen but not yet executed. The lag is the time until this slot is executed.
+    // A slot that was known to be chosen but not yet executed. The lag is how long this slot waits to be executed.
     private long awaitedSlot;
     private int awaitedSeconds;
     private long countedUpTo;

@@ -59,8 +59,8 @@ public final class HostCalls {
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
     /**
-     * The number of election timeouts within which the catalog is upgraded from format 1 to format 2, if all hosts
-     * support format 2. Format 2 adds the hosts' zones and roles, and lets a group change its number of replicas.
+     * The number of election timeouts for which calls wait for the catalog to switch from format 1 to format 2. Format
+     * 2 adds the hosts' zones and roles, and lets a group change its number of replicas.
      */
     private static final int UPGRADE_ELECTIONS = 8;
 
@@ -363,8 +363,8 @@ public final class HostCalls {
             return (!isPlacedHere(type, name) && !isJoining())
                     || (group != null && (group.running() != null || group.failure() != null));
         };
-        // A lagging local catalog may still list an earlier group of this name. Only an up-to-date catalog can
-        // therefore show that the group does not run here.
+        // A lagging local catalog may still list an earlier group of this name. So bring the catalog up to date before
+        // concluding that the group does not run here.
         Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
         return admitAndRun(() -> (isPlacedHere(type, name)
                         ? decided.get().thenApply(ignored -> true)
@@ -430,7 +430,7 @@ public final class HostCalls {
                 : notHere(type, name);
     }
 
-    /** {@return whether this host may still get the groups of a host that it replaces} */
+    /** {@return whether this host might still get the groups of a host that it replaces} */
     private boolean isJoining() {
         AutomaticJoin join = host.catalogNode().assembly().automaticJoin();
         return join != null && !join.progress().isEmpty();

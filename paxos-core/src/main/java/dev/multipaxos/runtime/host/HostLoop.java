@@ -89,12 +89,12 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private long beatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
-    // The frames of this turn that took the fast path (SlotPath).
+    // The number of messages in this turn that took the fast path (SlotPath).
     private int shortFrames;
     private boolean isDiskHealthy = true;
     private long visitNanos; // The time between two visits (periodic checks) of a group.
     private long wokenEpoch;
-    private long applyBytes; // The bytes that wait for the state machines of all groups.
+    private long applyBytes; // The backlog of all state machines, in bytes.
     private DiskSpace.Level spaceLevel = DiskSpace.Level.PLENTY;
     private boolean isSpaceLevelDisputed;
 
@@ -287,8 +287,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Passes a frame to its group. Frames from a host are ignored until the node of the catalog (the group of all
-     * hosts) has accepted a heartbeat from that host.
+     * Passes a frame (an encoded message) to its group. Frames from a host are ignored until the node of the catalog
+     * (the group of all hosts) has accepted a heartbeat from that host.
      */
     void onFrame(int from, Envelope address, Bytes frame) {
         if (slotPaths.offer(from, address.group(), frame)) {
@@ -318,10 +318,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Records the level of free disk space that a group has seen. If the loop last saw a different level, it later
-     * sends the group the current level. This is needed because the loop checks the space only once per heartbeat, and
-     * can miss a brief shortage that the group has seen. The loop would then have no change to report, and the group
-     * would never learn that the shortage has ended.
+     * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
+     * a group can see a brief shortage that the loop misses. The group must still learn that the shortage has ended. So
+     * if the group's level differs from the loop's, the loop reports the result of its next check even if nothing has
+     * changed.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;

@@ -183,7 +183,7 @@ public final class HostRuntime {
                 CatalogMachine.COMMANDS,
                 CatalogMachine.ANSWERS,
                 settings.joinConfig(),
-                // The leader priority. A witness host keeps only the logs of the application's groups. It can lead the
+                // The leader priority. A witness host runs none of the application's state machines. It can lead the
                 // catalog, but its lower priority makes any other host take over.
                 settings.isWitness() ? -1 : 0));
         if (completed.node() > HostEntry.ID_MAX) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param listener receives the host's events
  * @param loader the class loader for application code; null to use the class loader of the thread that starts the host
  * @param zone the host's failure domain; empty if it has none
- * @param isWitness whether the host keeps only the logs of its groups
+ * @param isWitness whether the host stores its groups' logs without running their state machines
  */
 public record HostSettings(
         int host,

@@ -370,8 +370,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         loop.tickScheduler().remove(place);
         if (run != null && member != null && part != null) {
             if (cause == null && member.node().hasCursors()) {
-                // Leave the fast path (SlotPath) first. When the member stops, it records up to which slot its log is
-                // chosen.
+                // Leave the fast path (SlotPath) before the member stops and records how far its log is chosen.
                 run.closePath();
             }
             member.node().stop(cause);
@@ -392,8 +391,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     // ---- turns
 
     /**
-     * Passes a frame to the group's node. The frame is dropped if it is addressed to an earlier placement of the group
-     * on this host, or if the local catalog does not list its sender yet. The sender retries.
+     * Passes a frame (an encoded message) to the group's node. The frame is dropped if it is addressed to an earlier
+     * placement of the group on this host, or if the local catalog does not list the sender yet. The sender retries.
      */
     void onFrame(int fromHost, Envelope address, Bytes frame) {
         RunningGroup run = running;

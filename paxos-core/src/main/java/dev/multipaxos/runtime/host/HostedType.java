@@ -208,9 +208,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /**
      * Verifies a snapshot by restoring it into a new state machine. The check is skipped once enough snapshots have
-     * passed it, which shows that {@code restore} can read the output of {@code writeTo}. The check is also skipped for
-     * a state machine with its own store, because such a state machine recovers from its store and needs no snapshot on
-     * this host.
+     * passed it, since they show that {@code restore} can read the output of {@code writeTo}. The check is also skipped
+     * for a state machine with its own store, because such a state machine recovers from its store and needs no
+     * snapshot on this host.
      *
      * @throws StorageException if the snapshot cannot be restored
      */

@@ -19,8 +19,8 @@ import java.util.TreeSet;
 final class LeaderAnnouncements {
 
     /**
-     * The maximum number of claims in one heartbeat. The limit keeps the heartbeat small enough for the transport to
-     * treat it as a short frame, and the transport delivers short frames in order.
+     * The maximum number of claims in one heartbeat. The limit keeps heartbeats short, and therefore in order: the
+     * transport lets a short message overtake a long one.
      */
     private static final int IN_A_BEAT_MAX = 256;
 
@@ -62,8 +62,8 @@ final class LeaderAnnouncements {
     }
 
     /**
-     * Handles the peer's acknowledgement. The acknowledgement refers to claims that this host has made since its latest
-     * start.
+     * Handles the peer's acknowledgement. The caller has checked that it refers to claims that this host has made since
+     * its latest start.
      */
     void onHeard(HostHeartbeat.Heard heard) {
         while (!withdrawals.isEmpty() && withdrawals.first() <= heard.claims()) {

@@ -249,7 +249,7 @@ final class OperatorRequests {
         }
     }
 
-    /** Omits the cause of a failure, because the client may only have the permission to look up the group. */
+    /** Omits the cause of a failure, because the client might have no permission other than to look up the group. */
     private String whyNotRunning(GroupEntry entry, @Nullable HostedGroup<?, ?, ?> group) {
         if (entry.on(host.self()) == null) {
             return "host " + host.self() + " has no replica of the group, which is on hosts " + entry.hosts();
@@ -441,7 +441,10 @@ final class OperatorRequests {
                 .join();
     }
 
-    /** Builds a page of the groups that the caller may operate. Runs on a worker thread, and wakes no group. */
+    /**
+     * Builds one page of the list of groups that the caller is allowed to operate. Runs on a worker thread, and wakes
+     * no group.
+     */
     private Operated list(Caller caller, HostRequest request) {
         String refusal = Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {

@@ -74,7 +74,7 @@ final class Peer {
         return echoed;
     }
 
-    /** {@return whether the peer may have made claims that this host has not received} */
+    /** {@return whether the peer might have made claims that this host has not received} */
     boolean lacksClaims() {
         return lacksClaims;
     }

@@ -6,10 +6,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Limits how many groups of a busy host have a new slot in flight. The limit is called the window, and each such group
- * holds one <i>place</i> (a permit) in it. The other groups wait in one queue, and their commands accumulate. Each slot
- * then carries more commands, which matters because a slot costs far more than a command. The window affects only
- * liveness. Owned by the loop, except where stated otherwise.
+ * Limits how many groups of a busy host have a new slot in flight. The limit is called the window. A group holds one
+ * <i>place</i> (a permit) in the window while its slot is in flight. The other groups wait in one queue, and their
+ * commands accumulate. Each slot then carries more commands, which matters because a slot costs far more than a
+ * command. The window affects only liveness. Owned by the loop, except where stated otherwise.
  */
 final class ProposalWindow {
 
@@ -27,9 +27,9 @@ final class ProposalWindow {
     private static final int PLACES = 32;
 
     /**
-     * The commit latency for which the initial window is sized. Suppose that even the fastest slot takes N times this
-     * latency to be chosen, although the loop is mostly idle. The cause is then the network or the disk, and not the
-     * CPU. In that case the window may grow to N times its initial size, so that it does not limit the rate of slots.
+     * The commit latency for which the initial window is sized. If the loop is mostly idle and even the fastest slot
+     * takes N times as long, the network or the disk is slow. The window may then grow to N times its initial size, so
+     * that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 3_000_000;
 

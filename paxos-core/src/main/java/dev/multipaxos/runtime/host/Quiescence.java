@@ -161,7 +161,7 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        // A witness that waits for a snapshot must stay awake, because only an awake group repeats the request. The
+        // A witness that has requested a snapshot must stay awake, because only an awake group repeats the request. The
         // witness need not stay awake if the snapshot's slot is not chosen yet, because no member can have such a
         // snapshot.
         long missing = node.snapshots().missing();
@@ -231,7 +231,7 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the reachable members form a quorum} If {@code without} is not 0, it is a host that may still
+     * {@return whether the reachable members form a quorum} If {@code without} is not 0, it is a host that might still
      * lead the group. Other members that can reach that host are not counted, because they would reject an election.
      */
     private boolean hasQuorum(int without) {

@@ -22,15 +22,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RunningGroup {
     /**
-     * A group is calm if its only remaining work is to execute a few slots, which must total less than this many bytes.
-     * The backlog of a calm group is not added to the host's backlog.
+     * A group is calm if its only remaining work is to execute slots that total less than this many bytes. The backlog
+     * of a calm group is not added to the host's backlog.
      */
     private static final int FEW_BYTES = 8 << 10;
 
     /**
-     * A group that only replicates commands under a stable leader is steady, and uses a fast path ({@link SlotPath}).
-     * Each group has a share of the memory in which executed slots are kept. A steady group may exceed its share by
-     * this many bytes.
+     * The bytes by which a steady group may exceed its share of the memory for executed slots. A group is steady if it
+     * only replicates commands under a stable leader. It then uses a fast path ({@link SlotPath}).
      */
     private static final int STEADY_BYTES = 64 << 10;
 
@@ -48,7 +47,7 @@ final class RunningGroup {
 
     private boolean isMoving;
     private @Nullable Runnable afterSnapshot;
-    private long applyBytes; // The backlog of the state machine that was last reported to the loop.
+    private long applyBytes; // The state machine's backlog, as last reported to the loop.
     private @Nullable SlotPath path; // Null unless the group is steady.
     private boolean watchesDisk;
     private int reported; // The number of the last move that was reported to the catalog.
@@ -193,7 +192,10 @@ final class RunningGroup {
         return loop.isCrowded() ? 1 : Batcher.SLOTS_IN_FLIGHT;
     }
 
-    /** Completes the turn of a steady group on a busy host. Any other group is taken off its {@link SlotPath}. */
+    /**
+     * If the group is steady and the host is busy, completes the turn and returns true. Otherwise takes the group off
+     * its {@link SlotPath}.
+     */
     private boolean staysOnPath(boolean hasGrown) {
         if (!loop.isCrowded()) {
             leavePath();

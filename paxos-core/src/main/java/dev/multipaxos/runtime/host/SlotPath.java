@@ -19,12 +19,12 @@ import dev.multipaxos.wire.peer.Envelope;
  * group has a stable leader and no membership change in progress, and its only work is to replicate commands. Proposals
  * and votes then go straight to the {@link Driver}, without a turn (a full iteration) of the group's event loop. The
  * {@link ProposalWindow} limits how many groups propose at once. A leader runs one turn for each slot, when that window
- * admits its group. A follower runs one turn every few slots, and executes those slots together. Anything else causes
- * an ordinary turn, after which the group may leave this path. Owned by the loop.
+ * admits its group. A follower runs one turn every few slots, and executes those slots together. Any input other than
+ * this replication causes an ordinary turn, after which the group may leave this path. Owned by the loop.
  */
 final class SlotPath implements ProposalWindow.Group {
 
-    /** A follower runs a turn when this many slots have arrived, or {@link #BYTES_PER_TURN} bytes if that is sooner. */
+    /** A follower runs a turn as soon as this many slots or {@link #BYTES_PER_TURN} bytes have arrived. */
     private static final int SLOTS_PER_TURN = 8;
 
     private static final int BYTES_PER_TURN = 16 << 10;
@@ -244,7 +244,10 @@ final class SlotPath implements ProposalWindow.Group {
         driver.endTurn();
     }
 
-    /** Handles only a small batch of ordinary commands for the next slot. Other proposals need further checks. */
+    /**
+     * Handles a proposal if it is a small batch of ordinary commands for the next slot. Other proposals need further
+     * checks.
+     */
     private boolean onProposal(Envelope envelope, Message.Accept proposal) {
         if (!(proposal.value() instanceof Value.Batch batch)
                 || proposal.slot() != replica.top() + 1

@@ -44,8 +44,8 @@ final class TickScheduler {
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
     /**
-     * Visits are skipped while a group keeps choosing values. This is the maximum number of consecutive skipped visits,
-     * unless the group is calm (has only a few slots left to execute).
+     * The maximum number of consecutive visits that a group skips while it keeps choosing values. The limit does not
+     * apply to a calm group (one that has only a few slots left to execute).
      */
     private static final int BUSY_VISITS = 8;
 

@@ -8,7 +8,7 @@ import dev.multipaxos.spi.SnapshotStore;
 /** Notifies the event loop when the storage finds corruption. Thread-safe. */
 public final class CorruptionReporter implements DurableStorage.DamageListener {
 
-    /** The journal is corrupt below position {@code upTo}. */
+    /** The journal has a corrupt part that ends at position {@code upTo}. */
     record JournalDamaged(long upTo) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {

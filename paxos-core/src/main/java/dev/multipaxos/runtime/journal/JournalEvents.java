@@ -16,7 +16,7 @@ public interface JournalEvents {
     /** Reports the values that were read for a lagging member. */
     void onLogRead(Input.LogRead found);
 
-    /** Reports that the journal is corrupt below position {@code upTo}. */
+    /** Reports that the journal has a corrupt part that ends at position {@code upTo}. */
     void onJournalDamaged(long upTo);
 
     /** Reports that the snapshot at this slot is corrupt. */

@@ -69,7 +69,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
      */
     private static final long POLL_MILLIS = 50;
 
-    /** While the journal is idle, the storage checks the free space once per this many polls. */
+    /** The number of polls between two checks of the free space while the journal is idle. */
     private static final int POLLS_PER_SPACE_CHECK = 20;
 
     /**

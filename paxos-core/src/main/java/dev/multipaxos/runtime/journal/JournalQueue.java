@@ -78,8 +78,8 @@ public abstract class JournalQueue implements Driver.Journal {
      * queued records have been written.
      *
      * @param keepBytes how much of the journal is retained for lagging members
-     * @param below a durable journal position; the part below it is corrupt, and need not be retained for lagging
-     *     members
+     * @param below a durable journal position; the part below it contains corruption, and need not be retained for
+     *     lagging members
      */
     public void trim(long upTo, long keepBytes, long below) {
         addSlowTask(() -> writer.trim(upTo, keepBytes, below));
@@ -105,7 +105,7 @@ public abstract class JournalQueue implements Driver.Journal {
         handOver();
     }
 
-    /** Appends the end of the chosen prefix. All records of that prefix must have been queued before. */
+    /** Records that all slots up to {@code upTo} are chosen. The records of those slots must already be queued. */
     public void markChosen(long upTo) {
         addSlowTask(() -> writer.restate(new Record.ChosenUpTo(upTo)));
         addSyncRequest();

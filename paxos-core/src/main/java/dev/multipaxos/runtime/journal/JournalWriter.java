@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class JournalWriter {
 
     /**
-     * A pending truncation. Durable state covers the slots up to {@code upTo}, and the part of the journal below
-     * position {@code below} is not retained for lagging members.
+     * A pending truncation. The slots up to {@code upTo} are no longer needed for recovery, and the part of the journal
+     * below position {@code below} is not retained for lagging members.
      */
     private record Trim(long upTo, long keepBytes, long below) {
         Trim and(Trim other) {

@@ -15,10 +15,9 @@ public record LogExtent(long restorableUpTo, long chosenUpTo, long end, Ballot l
 
     /**
      * {@return whether this replica is the better source for recovery} If either replica has lost slots to corruption,
-     * the one that can restore more slots is better. Otherwise a replica is better if its chosen prefix covers all
-     * slots that the other has seen. If that is true of neither replica, the one that voted at the higher ballot is
-     * better. The reason is that the leader of that ballot has re-proposed every value that may have been chosen
-     * earlier.
+     * the one that can restore more slots is better. Otherwise a replica is better if its chosen prefix reaches the
+     * other's {@code end}. If that is true of neither replica, the one that voted at the higher ballot is better. The
+     * reason is that the leader of that ballot has re-proposed every value that may have been chosen earlier.
      */
     public boolean isBetterThan(LogExtent other) {
         if (restorableUpTo != other.restorableUpTo && (restorableUpTo < end || other.restorableUpTo < other.end)) {

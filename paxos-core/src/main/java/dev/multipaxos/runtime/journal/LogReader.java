@@ -132,7 +132,8 @@ public final class LogReader implements Job {
     }
 
     /**
-     * Queues a read of chosen values for a non-member, or drops the request. Any thread.
+     * Queues a read of chosen values for a non-member. Drops the request if the queue is full or already holds it. Any
+     * thread.
      *
      * @param copy receives the values from {@code fromSlot} on, or an empty list if the journal does not reach back
      *     that far; called on this job's thread

@@ -193,7 +193,7 @@ public final class SharedWrites {
         storageThread.push();
     }
 
-    /** {@return the bytes of all groups that wait to be written} */
+    /** {@return the bytes that wait to be written, summed over all groups} */
     public long backlogBytes() {
         return backlogBytes;
     }

@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SyncLatency {
 
-    /** Above this average fsync latency, the cost of a hand-off between threads is negligible. */
+    /**
+     * Above this average fsync latency, the disk counts as slow. A hand-off between threads then costs little in
+     * comparison.
+     */
     private static final long QUICK_NANOS = 1_000_000;
 
     /** Samples are capped at this latency, so that a few slow fsyncs do not make the disk count as slow. */

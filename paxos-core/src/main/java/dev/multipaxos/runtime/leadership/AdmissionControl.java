@@ -109,11 +109,11 @@ public final class AdmissionControl {
 
     /**
      * Checks the disk and decides whether this node may lead. A witness never leads. A node with a nearly full disk
-     * leads only if no other node can. Such a node also rejects the local application's commands, unless they were
-     * already sent to a leader. Other nodes could execute the rejected commands, but this node could not store their
-     * slots, and so would learn the results only after disk space is freed. A leader with a hung disk transfers
-     * leadership if another member can take over. If all disks are slow, the leader stays for as long as it can accept
-     * values.
+     * leads only if no other node can. Such a node also rejects the local application's commands, except those that
+     * were already sent to a leader. If the node forwarded the commands instead, other nodes could execute them.
+     * However, this node could not store their slots, and so would learn the results only after disk space is freed. A
+     * leader with a hung disk transfers leadership if another member can take over. If all disks are slow, the leader
+     * stays for as long as it can accept values.
      */
     public void notice() {
         boolean hasChanged = room.hasChanged();

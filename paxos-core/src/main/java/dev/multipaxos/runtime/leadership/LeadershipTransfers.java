@@ -149,8 +149,8 @@ public final class LeadershipTransfers {
     }
 
     /**
-     * {@return why the transfer failed} The target is checked again here, because it may only have seemed reachable
-     * when the transfer began.
+     * {@return why the transfer failed} The target is checked again here, because the check at the start of the
+     * transfer might have wrongly found it reachable.
      */
     private String failureReason(int to) {
         List<Integer> unable = unable();

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Proposes updates of the library's metadata (the assigned node ids and the cursors of the change feed) through the
- * leader, and resends them until this node has executed them. An update belongs to no session, so it may be executed
- * more than once. Owned by the event loop.
+ * leader, and resends them until this node has executed them. An update belongs to no client session, so it is not
+ * deduplicated and might be executed more than once. Owned by the event loop.
  */
 public final class MetadataProposer {
     private static final long RESEND_NANOS = 1_000_000_000;

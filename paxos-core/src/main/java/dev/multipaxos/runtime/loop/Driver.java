@@ -13,10 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a replica to its journal, network and state machine. A {@link Message.Binding} message is a message that its
- * sender must still remember after a crash. It is sent only when all previously appended records are durable. All other
- * messages are sent immediately ({@code docs/internals/protocol.md} §2). The running node, the simulator and the tests
- * all use this class, so the tests exercise the production code.
+ * Connects a replica to its journal, network and state machine. Some messages, such as promises and votes, must hold
+ * even after their sender crashes ({@link Message.Binding}). Such a message is sent only when all previously appended
+ * records are durable. All other messages are sent immediately ({@code docs/internals/protocol.md} §2). The running
+ * node, the simulator and the tests all use this class, so the tests exercise the production code.
  * <p>A turn (one iteration of the event loop) consists of any number of calls to {@link #handle} and {@link #durable},
  * followed by one {@link #endTurn}. Not thread-safe: one thread owns the driver, and the driver calls the journal, the
  * network and the application on that thread.

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.loop;
 
 /**
  * Keeps an interrupt flag from crossing the boundary between the library and the application. Application code often
- * sets the flag after it has caught an {@link InterruptedException}. If the flag stays set, the thread's next file read
- * or write closes that file. Likewise, the next callback fails if it has to wait.
+ * sets the flag after it has caught an {@link InterruptedException}. If the flag stays set, the next file that the
+ * thread reads or writes is closed. Likewise, the next callback fails if it has to wait.
  */
 public final class InterruptFlag {
     private InterruptFlag() {}

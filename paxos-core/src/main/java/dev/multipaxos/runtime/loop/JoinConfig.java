@@ -11,7 +11,7 @@ import java.util.List;
  * @param address this node's advertised address, {@code host:port}
  * @param foundingRecord the cluster's encoded bootstrap configuration
  * @param contacts the member addresses, as reported by one of the members
- * @param seeds the addresses of the nodes that are asked about the cluster, {@code host:port}
+ * @param seeds the addresses of the nodes from which this node learns about the cluster, {@code host:port}
  * @param zone this node's zone; empty if none is configured
  * @param cluster the name of the cluster if the node bootstraps or joins automatically; otherwise empty
  */

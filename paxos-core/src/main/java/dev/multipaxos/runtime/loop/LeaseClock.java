@@ -40,8 +40,8 @@ public final class LeaseClock {
 
     /**
      * Returns the journal record that holds the maximum lease duration. The record must be durable before this node
-     * grants a lease. Each record is returned only once. The record is not due until the leases of earlier runs have
-     * expired, because it replaces the record that covers those leases.
+     * grants a lease. Each record is returned only once. A new record is not returned until the leases of earlier runs
+     * have expired, because it replaces the record that covers those leases.
      *
      * @return the record; null if none is due
      */

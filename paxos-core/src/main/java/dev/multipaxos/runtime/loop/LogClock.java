@@ -27,9 +27,8 @@ public final class LogClock {
      */
     static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
     /**
-     * How far log time may advance in one catch-up step. The step starts from the log time at which the list of
-     * sessions to renew was requested. After the step, each renewed session still has at least this much time left
-     * before it expires.
+     * How far one catch-up step may advance log time, counted from when the list of sessions to renew was requested.
+     * After the step, each renewed session still has at least this much time left before it expires.
      */
     private static final long REACH_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2 - NEAR_MILLIS;
     /** The start of 2020, which predates this library. A clock that shows an earlier time has not been set. */
@@ -194,8 +193,8 @@ public final class LogClock {
      * is set back to the leader's time.
      *
      * <p>A timestamp also looks old if this member executes its slot late, or reads the clocks long after executing it.
-     * A timestamp is therefore not compared with the current time. It is compared with the last moment before this
-     * member learned of the slot. A correct timestamp cannot be much older than that moment.
+     * A timestamp is therefore not compared with the current time. It is compared with a time at which this member did
+     * not know of the slot yet. A correct timestamp cannot be much older than that time.
      *
      * @param knownUpTo the last slot that this member knows to exist
      * @param executedUpTo the last slot that it has executed
@@ -287,8 +286,8 @@ public final class LogClock {
     }
 
     /**
-     * {@return the timestamp for a batch that renews all sessions} No session can expire in such a batch. Its timestamp
-     * can therefore safely jump ahead by any amount. It jumps to the wall-clock time if the wall clock was wrong at
+     * {@return the timestamp for a batch that renews all sessions} This timestamp can safely jump ahead by any amount,
+     * because no session can expire in such a batch. It jumps to the wall-clock time if the wall clock was wrong at
      * startup and has now been set. The timestamps of later batches jump only after the renewing batch has been
      * executed, because the renewing batch may never be chosen.
      */

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports a node's operations to the registered meters and to Java Flight Recorder. While no meter is registered and
- * Flight Recorder is not recording, this class reads no clock and allocates no object. Thread-safe.
+ * Reports a node's operations to the registered meters (the application's metrics collectors) and to Java Flight
+ * Recorder. While no meter is registered and Flight Recorder is not recording, this class reads no clock and allocates
+ * no object. Thread-safe.
  */
 public final class Meters {
     private static final Logger LOG = LoggerFactory.getLogger(Meters.class);

@@ -186,8 +186,9 @@ public final class Catalog {
     /**
      * Replaces the current state with a later state. The entries are replaced one at a time, so that a concurrent
      * reader always finds a group that exists in both states. The entries of hosts that are not retired are replaced
-     * first, so that a reader sees a host's role before its groups. The entries of retired hosts are replaced last. A
-     * reader that sees a host as retired therefore also sees the groups that have yet to leave that host.
+     * first, so that a reader sees a host's role before it sees that host's groups. The entries of retired hosts are
+     * replaced last. A reader that sees a host as retired therefore also sees the groups that have yet to leave that
+     * host.
      */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();

@@ -37,8 +37,8 @@ import java.util.function.Function;
  * run. The hosts read that state, make the changes that it requires, and report when they have finished
  * ({@code docs/internals/hosts.md}).
  *
- * <p>The catalog has format 1 until it executes the command {@link Upgrade}. During that time, hosts that run earlier
- * library versions may execute the same log. Every command must then have the same effect and the same response,
+ * <p>The catalog has format 1 until it executes the command {@link Upgrade}. Before the upgrade, hosts that run earlier
+ * library versions might execute the same log. Every command must then have the same effect and the same response,
  * including its text, as in those versions.
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
@@ -148,10 +148,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
 
     /**
      * Upgrades the catalog to format 2. Format 2 records whether the application has specified a group's number of
-     * replicas, but format 1 does not, so this method must infer it. The default is three replicas, but a cluster with
-     * fewer hosts created a group with one replica per host. A group that has fewer than three replicas and was created
-     * on all initial hosts is therefore assumed to want the default. For any other group, the application is assumed to
-     * have specified the number.
+     * replicas, but format 1 does not, so this method must infer it. The default is three replicas, or one per host if
+     * the cluster had fewer than three hosts. A group that has fewer than three replicas and was created on all initial
+     * hosts is therefore assumed to want the default. For any other group, the application is assumed to have specified
+     * the number.
      */
     private Answer onUpgrade(Upgrade upgrade) {
         if (!catalog.isUpgraded()) {

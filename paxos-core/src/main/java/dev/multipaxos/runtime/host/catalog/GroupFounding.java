@@ -10,9 +10,9 @@ import dev.multipaxos.wire.catalog.GroupEntry;
 public final class GroupFounding {
 
     /**
-     * The maximum number of slots in flight for each group. This constant must never change. A larger value would have
-     * two costs. First, this many slots are filled with no-ops whenever a replica moves. Second, even an idle group
-     * keeps an in-memory buffer (the ring) with four times as many slots.
+     * The maximum number of slots in flight for each group. It is part of every group's bootstrap configuration, so it
+     * must never change. It is small because this many slots are filled with no-ops whenever a replica moves, and
+     * because even an idle group keeps an in-memory buffer for four times as many slots.
      */
     public static final int ALPHA = 32;
 

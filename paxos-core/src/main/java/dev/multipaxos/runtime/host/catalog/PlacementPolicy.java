@@ -82,7 +82,7 @@ final class PlacementPolicy {
         return choose(List.of(), replicas, able, null);
     }
 
-    /** {@return the hosts for a group with another number of replicas; fewer if there are not enough} */
+    /** {@return the hosts for a group that is resized to {@code replicas}; fewer if there are not enough hosts} */
     List<Integer> resized(GroupEntry group, int replicas) {
         return replicas < group.hosts().size()
                 ? choose(List.of(), replicas, group.hosts(), group)
@@ -91,7 +91,7 @@ final class PlacementPolicy {
 
     /**
      * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} In two cases
-     * the group does without a replacement. First, the replica on that host was still being added to enlarge the group.
+     * the group needs no replacement host. First, the replica on that host was still being added to enlarge the group.
      * Second, the group was created with fewer than the default of three replicas and has grown since, so it can return
      * to its initial size. The second case lets a cluster of one or two hosts replace a host by adding the new host
      * first.

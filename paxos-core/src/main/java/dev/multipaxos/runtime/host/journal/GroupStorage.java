@@ -220,8 +220,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * {@return whether a restored replica needs no upload} That is the case if its log is chosen up to {@code slot}, or
-     * if a node has already used the storage.
+     * {@return whether a replica that is being restored already has its data} That is the case if its log is chosen up
+     * to {@code slot}, or if a node has already used the storage.
      */
     public synchronized boolean isSeeded(long slot) {
         return chosenUpTo >= slot || !promised.equals(Ballot.ZERO);
@@ -257,7 +257,8 @@ public final class GroupStorage implements DurableStorage {
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {
-            return; // During startup, the node only records the slot of its snapshot.
+            // At startup, the node appends only the slot of its snapshot.
+            return;
         }
         if (owesInstalled) {
             owesInstalled = false;
@@ -291,9 +292,9 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * The argument holds the feature levels that are needed to open the storage, and possibly a refusal (a reason why
-     * the group must not run on this host again). It is stored only if it contains a refusal. Feature levels need not
-     * be stored, because the catalog records the required levels for all groups.
+     * Stores the argument only if it contains a refusal (a reason why the group must not run on this host again).
+     * Otherwise the argument holds just the feature levels that are needed to open the storage, and the catalog already
+     * records those for all groups.
      */
     @Override
     public synchronized void require(Bytes few) throws StorageException {
@@ -314,8 +315,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Only records the truncation point. The next sweep passes the truncation points of all groups to the underlying
-     * storage together.
+     * Remembers the truncation point, but truncates nothing yet. The next sweep passes the truncation points of all
+     * groups to the underlying storage together.
      */
     @Override
     public synchronized void trim(int ofGroup, long upTo, long restatedFrom, long keepBytes) {

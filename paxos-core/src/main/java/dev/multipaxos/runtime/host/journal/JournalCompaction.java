@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compacts the shared journal in passes that are called sweeps. A segment can be deleted only when no group needs it,
  * so a sweep visits all groups. Each group that has executed commands takes a snapshot. Every group appends a new copy
- * of the state that belongs to no slot, such as its promise. A group may still need records from before the last sweep
- * if it has stopped, lacks a quorum or cannot write a snapshot. Those records are appended again too. Finally, the
+ * of the state that belongs to no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a
+ * snapshot might still need records from before the last sweep. Those records are appended again too. Finally, the
  * storage is trimmed once for all groups. On a full disk, the sweep pauses until its next step fits.
  *
  * <p>Owned by the storage thread, which runs a small step of the sweep between two fsyncs.
@@ -63,7 +63,7 @@ final class JournalCompaction {
     private long urgentBelow;
 
     /**
-     * Creates the sweep after the journal has been replayed.
+     * Creates an instance after the journal has been replayed.
      *
      * @param begun runs when a sweep begins
      * @param foundBytes the number of bytes in the replayed journal that no snapshot covers

@@ -37,7 +37,10 @@ final class LogCopy implements DurableStorage.RecordVisitor {
         return next > lastSlot || !isWhole;
     }
 
-    /** {@return whether no records were lost} A corrupt range must stay in place, so that every restart detects it. */
+    /**
+     * {@return whether no records were lost} If some were lost, the old segments must be kept, so that every restart
+     * detects the corruption.
+     */
     boolean isWhole() {
         return isWhole;
     }

@@ -141,8 +141,8 @@ public final class SharedJournal {
     }
 
     /**
-     * Records that a backup has contacted the host. From then on, a group whose log is read keeps its latest records in
-     * memory for the backup ({@link LogTail}).
+     * Records that a backup has contacted the host. From then on, reading a group's log makes that group keep its
+     * latest records in memory for the backup ({@link LogTail}).
      */
     public void expectBackup() {
         isBackedUp = true;
@@ -187,7 +187,10 @@ public final class SharedJournal {
         damagedUpTo.accumulateAndGet(upTo, Math::max);
     }
 
-    /** {@return the position below which the journal is corrupt; 0 if no corruption was found since the last call} */
+    /**
+     * {@return the position at which the journal's last corrupt part ends; 0 if no corruption was found since the last
+     * call}
+     */
     long takeDamage() {
         return damagedUpTo.getAndSet(0);
     }
@@ -245,8 +248,7 @@ public final class SharedJournal {
     }
 
     /**
-     * {@return whether segments with old encryption keys remained after a call to {@link #roll}} The result is true
-     * only once for each such call.
+     * {@return whether {@link #roll} has found segments with old encryption keys since the last call of this method}
      */
     boolean takeRolled() {
         boolean rolled = hasRolled;

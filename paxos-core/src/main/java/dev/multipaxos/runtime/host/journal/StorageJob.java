@@ -91,9 +91,8 @@ public final class StorageJob implements Job {
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        // A group requests a trim of its log before it reports that its snapshot is done. These reports are among the
-        // storage tasks. Running the tasks first ensures that the writes below include the trim for every reported
-        // snapshot.
+        // A group requests a trim of its log and then reports, in a storage task, that its snapshot is done. Running
+        // the storage tasks first ensures that the writes below include the trim for every reported snapshot.
         journal.runStorageTasks();
         writers.poll(taken);
         for (JournalWrites group : taken) {

@@ -142,8 +142,9 @@ public final class GroupSurvey {
             return;
         }
         // The host is not ready while groups are opening. A group that takes too long to open is therefore reported as
-        // hanging instead, so that it cannot keep the host from ever becoming ready. This does not apply while the
-        // initial hosts wait for each other: no group may open then, and the wait is reported as a separate problem.
+        // hanging instead of opening, so that it cannot keep the host from ever becoming ready. This does not apply
+        // while the initial hosts wait for each other: no group can open then, and the wait is reported as a separate
+        // problem.
         boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS
                 && catalog.membership().awaitedFounders().isEmpty();
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);

@@ -141,7 +141,10 @@ public final class GroupWarnings {
         summarize(false).forEach(GroupWarnings::log);
     }
 
-    /** Logs all remaining summaries. Later warnings are all logged, because no summary would follow. */
+    /**
+     * Logs all remaining summaries. After this call, each warning is logged individually, because no summary would
+     * follow.
+     */
     public void close() {
         summarize(true).forEach(GroupWarnings::log);
     }

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * @param catchUp reads the journal for lagging members
  * @param transfer sends and fetches snapshots
  * @param smallSnapshots writes the snapshots that are small enough to be stored in the journal instead of a file; this
- *     separate pool keeps them from waiting for a large snapshot
+ *     separate pool keeps a large snapshot from delaying small ones
  * @param largeSnapshots writes the other snapshots, and closes and deletes stores
  * @param queries run queries on views (immutable images of a state machine's state)
  */
