@@ -7,8 +7,8 @@ package dev.multipaxos;
  *
  * <p>Each library version supports a feature level, which is a number that identifies its features. The guarantee
  * begins when the group moves to feature level 10. The group does so as soon as the leader is connected to all members
- * and they all support the level. The move cannot be undone. The state machine may be wrapped in
- * {@link StateMachineWrapper}s. See {@code docs/guide/calling.md} for the limits.
+ * and they all support the level. The move cannot be undone. The guarantee also holds if the state machine is inside a
+ * {@link StateMachineWrapper}. See {@code docs/guide/calling.md} for the limits.
  *
  * @param <C> the type of commands
  * @param <R> the type of results

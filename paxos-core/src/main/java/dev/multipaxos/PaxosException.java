@@ -44,8 +44,8 @@ public abstract sealed class PaxosException extends RuntimeException {
 
     /**
      * This node's disk is nearly full, so the command was rejected immediately and never sent. Propose the command on
-     * another member, and free up disk space on this node. Once it has enough space, this node automatically accepts
-     * commands again. A remote client gets this exception if no member could accept the command before the deadline. If
+     * another member, and free up disk space on this node. This node automatically accepts commands again once it has
+     * enough space. A remote client gets this exception if no member could accept the command before the deadline. If
      * the cluster has only one member, the client gets the exception immediately. The message states where space is
      * needed.
      */

@@ -284,10 +284,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      * leaves the old host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
-     * @param to the host that receives the replica. It can be a host that does not run the group, a host that the group
-     *     is still leaving, or the same host as {@code from}. If {@code to} equals {@code from}, that host immediately
-     *     deletes its replica and fetches a new copy from the group's other hosts. Those hosts must be running and must
-     *     form a majority of the group
+     * @param to the host that receives the replica. It can be a host that does not run the group, a host that is still
+     *     giving up its replica in an earlier move, or the same host as {@code from}. If {@code to} equals
+     *     {@code from}, that host immediately deletes its replica and fetches a new copy from the group's other hosts.
+     *     Those hosts must be running and must form a majority of the group
      * @return a future that completes when the old host is no longer needed. If the move is rejected or cancelled, the
      *     future fails with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more
      *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
@@ -318,7 +318,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *
      * @return a future that completes with true when the group is back on its former hosts. It completes with false if
      *     the group was not moving, for example because the move has just completed. It fails in the same ways as the
-     *     future of {@link #move}. The cancellation is rejected if one of the former hosts is retired
+     *     future of {@link #move}. The cancellation is rejected if one of the former hosts is
+     *     {@linkplain PaxosHost#retire retired}
      */
     public CompletableFuture<Boolean> cancelMove() {
         return host.call(callDeadline, (started, left) -> started.calls().cancelMove(name));

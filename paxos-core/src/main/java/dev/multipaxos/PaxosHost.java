@@ -160,8 +160,8 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Decommissions a host, which may be running or down. This method moves all of the host's groups to other hosts,
      * and then removes the host permanently. If too few hosts would remain, first add a host with {@link Builder#join}.
-     * A group that was moving to the host returns to its former host if that is possible. The operation continues even
-     * if any host crashes.
+     * If a group was moving to the decommissioned host, the group returns to where it was, if possible. The operation
+     * continues even if any host crashes.
      *
      * @param host the id of the host; the id cannot be reused afterwards
      * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
@@ -197,9 +197,9 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Lists the stores of all groups on this host, including stopped groups. A store is the database of a group's state
-     * machine, and is identified by the number that was passed to {@link GroupType.Factory}. A store that existed
-     * before this call and is not listed is an orphan: it belongs to no group, and can be deleted once it is closed.
-     * With a {@link StoreFactory}, the host deletes orphans itself.
+     * machine, and is identified by the number that the host passed to {@link GroupType.Factory}. If a store existed
+     * before this call but is not listed, it is an orphan: it belongs to no group, and can be deleted once it is
+     * closed. With a {@link StoreFactory}, the host deletes orphans itself.
      *
      * @return the numbers of the stores. The future fails with {@link PaxosException.Unavailable} if no majority of the
      *     hosts confirms that the list is up to date
@@ -262,9 +262,9 @@ public final class PaxosHost implements AutoCloseable {
      *
      * @param deadline the timeout, which is capped at one day
      * @return a future that completes with the encryption status once all these files have been rewritten. The future
-     *     fails with {@link PaxosException.Unavailable} if the current key is not supplied, or if some files have not
-     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or {@link
-     *     PaxosException.NodeStopped}. The call is safe to retry
+     *     fails with {@link PaxosException.Unavailable} if the key for new files is missing, or if some files have not
+     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or
+     *     {@link PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {

@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  * result, the call's future completes on the apply thread ({@code paxos-ID-apply}). An action that is chained to the
  * future therefore delays later commands. Keep such actions short, or chain them with the future's {@code Async}
  * methods. On the apply thread, calling {@code join} or {@code get} on an unfinished future immediately throws an
- * {@link IllegalStateException}. If that thread waits for a call in any other way, it blocks until the call's deadline.
- * Some calls end without a result from the state machine, for example a call that times out or a call to {@link
- * #snapshot}. Their futures complete on a callback thread, where chained actions are allowed to block. The protocol
- * thread, which runs Paxos itself, executes no application code except codecs. All threads of the node use the state
- * machine's class loader as their context class loader.
+ * {@link IllegalStateException}. If that thread waits for the future in any other way, the thread blocks until the
+ * call's deadline. Some calls end without a result from the state machine, for example a call that times out or a call
+ * to {@link #snapshot}. Their futures complete on a callback thread, where chained actions are allowed to block. The
+ * protocol thread, which runs Paxos itself, executes no application code except codecs. All threads of the node use the
+ * state machine's class loader as their context class loader.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type states whether the command may have been
  * applied. The node stops if its storage fails, an invariant is violated or the state machine throws. {@link #status}
@@ -251,9 +251,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      *
      * @param deadline the timeout, which is capped at one day
      * @return a future that completes with the encryption status once all these files have been rewritten. The future
-     *     fails with {@link PaxosException.Unavailable} if the current key is not supplied, or if some files have not
-     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or {@link
-     *     PaxosException.NodeStopped}. The call is safe to retry
+     *     fails with {@link PaxosException.Unavailable} if the key for new files is missing, or if some files have not
+     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or
+     *     {@link PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -458,7 +458,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * <p>If the data directory is empty, the node asks the seeds for the list of members. It then follows the log
          * without voting until it is added through {@link PaxosNode#members}. If the directory already contains data,
          * the node resumes from that data, and uses the seeds to find members whose addresses have changed. You can
-         * therefore use this method whenever a node starts, except when the cluster starts for the first time.
+         * therefore use this method at every start, except the first start of the cluster.
          *
          * @param self this node's id, the address at which peers reach the node, and the node's zone if the cluster
          *     uses zones. No other member may ever have had this id

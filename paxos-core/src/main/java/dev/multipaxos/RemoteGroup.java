@@ -51,8 +51,8 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
     /**
      * Runs a query, which does not go through the log. A read that needs no leader goes to the nearest replica, which
      * is the one that responds first. If that replica lags, the client tries another one. A {@link Consistency#LOCAL}
-     * read without a bookmark or a maximum age is the exception: it goes to the leader, or to any replica if there is
-     * no leader.
+     * read without a {@link Bookmark} or a maximum age is the exception: it goes to the leader, or to any replica if
+     * there is no leader.
      *
      * @param freshness the required freshness
      * @param query the query, which may run more than once

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the outcomes of requests, so that any caller can repeat a request safely or find out whether it was executed.
  * A state machine keeps the table as part of its state, and includes it in its snapshots. The table is held in memory,
- * so it does not suit a {@link DurableStateMachine}, which restarts without a snapshot. Owned by the apply thread.
+ * so it does not suit a {@link DurableStateMachine}, which restarts without a snapshot. Use the table only on the apply
+ * thread.
  *
  * @param <R> the type of results
  */

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. The settings may
- * differ between members. Use the {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates
- * all settings together.
+ * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. Members can use
+ * different settings. Use the {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates all
+ * settings together.
  *
  * <p>These settings apply to the disk. {@link Limits#retainedBytes} limits the log that is kept in memory.
  *

@@ -41,11 +41,10 @@ public interface StateMachine<C, R> {
         }
 
         /**
-         * {@return the session of the client or member that sent the command, or 0 for queries and timers} Timers and
-         * {@link StateMachine#sessionEnded} are enabled only once all members support them (see
-         * {@link StateMachine#onTimer}). If the state machine uses either feature, this method returns 0 until the
-         * features are enabled. The state machine thus never sees a session that could end without a call to
-         * {@code sessionEnded}.
+         * {@return the session of the client or member that sent the command, or 0 for queries and timers} If the state
+         * machine uses timers or {@link StateMachine#sessionEnded}, this method also returns 0 until those features are
+         * enabled (see {@link StateMachine#onTimer}). The state machine thus never sees a session that could end
+         * without a call to {@code sessionEnded}.
          */
         default long session() {
             return 0;

@@ -10,8 +10,8 @@ public interface StateMachineWrapper {
 
     /**
      * {@return the wrapped state machine, which may itself be a wrapper} This method is called on the apply thread for
-     * every read. It is also called at startup. In addition, {@link PaxosNode#reader} calls it once on the
-     * caller's thread, only to check the class of the result. The method may return a different instance of the same
+     * every read. It is also called at startup. In addition, {@link PaxosNode#reader} calls it once on the caller's
+     * thread, only to check the class of the result. The method is allowed to return a different instance of the same
      * class each time.
      */
     StateMachine<?, ?> wrapped();

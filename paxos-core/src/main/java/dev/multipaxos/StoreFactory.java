@@ -6,7 +6,7 @@ import java.util.Set;
 /**
  * A factory for {@link GroupType#stored} that also lets the host delete unused stores. A store is the database of one
  * group's state machine. The host deletes a store after its group has left the host and its {@link ManagedStateMachine}
- * is closed. After a restart, it also deletes any store that belongs to no group as the result of a crash.
+ * is closed. A crash can leave a store that belongs to no group. The host deletes such stores after a restart.
  *
  * @param <S> the type of the state machine
  */

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals and timeouts of a node. They may differ between members, although that is rarely useful. Use the {@code
- * with} methods to change a setting. {@link PaxosNode.Builder#start} validates all settings together.
+ * The intervals and timeouts of a node. Members can use different values, although that is rarely useful. Use the
+ * {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates all settings together.
  *
  * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks.
  *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes the node's thread more often, and a
@@ -25,9 +25,9 @@ import java.util.List;
  *     serve {@link Consistency#LEASE} reads locally. Zero (the default) disables leases. Any other value must be
  *     between 2 × {@code heartbeat} and {@code election}. The usual choice is {@code election}; a lease of that length
  *     does not slow down failover. Use the same value on every member, because no member grants a lease that is longer
- *     than its own setting. After startup, a member takes no part in elections for this duration. If it may have
- *     granted longer leases before it restarted, it waits for that longer duration instead. See {@link #LEASE_MARGIN}
- *     and {@link Consistency#LEASE} for the clock requirements
+ *     than its own setting. After startup, a member takes no part in elections for this duration. If the member might
+ *     have granted longer leases before the restart, it waits for the duration of those leases instead. See
+ *     {@link #LEASE_MARGIN} and {@link Consistency#LEASE} for the clock requirements
  */
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 

@@ -18,8 +18,8 @@ import java.util.List;
 final class Acceptor {
 
     /**
-     * The acceptor records in its journal up to which slot the log is chosen. While {@link Input.Defer} is on, the
-     * acceptor writes a new such record only after this many further slots have been chosen.
+     * The acceptor writes the commit index to its journal. While {@link Input.Defer} is on, the acceptor writes the
+     * index again only after this many further slots have been chosen.
      */
     private static final int DEFERRED_SLOTS = 8;
 
@@ -167,8 +167,8 @@ final class Acceptor {
             return;
         }
         if (slot <= log.base() || isOtherwiseChosen(slot, message.value())) {
-            // This slot is already chosen, so cast no vote. The response shows the leader how far this node knows the
-            // log to be chosen. The leader will fetch the chosen value and compare it with its own proposal.
+            // This slot is already chosen, so cast no vote. The response carries this node's commit index. The leader
+            // will fetch the chosen value and compare it with its own proposal.
             vote(ballot, SlotRanges.EMPTY, effects);
             return;
         }

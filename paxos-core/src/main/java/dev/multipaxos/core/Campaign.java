@@ -131,10 +131,10 @@ final class Campaign {
     }
 
     /**
-     * Tells the other nodes how far the log is chosen, while this node is not allowed to campaign. A lagging member may
-     * not know that this node has become a member. Without this report, the lagging member would never ask this node
-     * for a vote or for the missing slots. This method sends a pre-vote request, because that message carries the last
-     * chosen slot and does not change the receiver's state.
+     * While this node is not allowed to campaign, it uses this method to tell the other nodes how far the log is
+     * chosen. A lagging member may not know that this node has become a member. Without this report, the lagging member
+     * would never ask this node for a vote or for the missing slots. This method sends a pre-vote request, because that
+     * message carries the last chosen slot and does not change the receiver's state.
      */
     private void revealProgress(Effects effects) {
         PreVote progress = new PreVote(election.nextBallot(acceptor.promised()), learner.chosenUpTo());

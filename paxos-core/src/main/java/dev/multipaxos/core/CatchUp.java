@@ -68,7 +68,7 @@ final class CatchUp {
         return chosenUpTo.of(seat);
     }
 
-    /** Returns the last slot before the range that is missing. */
+    /** Returns the last slot before the missing range that this fetch requests. */
     private long prefix(Fetch fetch) {
         return fetch == lost ? learner.handedOut() : learner.chosenUpTo();
     }
@@ -165,8 +165,8 @@ final class CatchUp {
 
     /**
      * Immediately sends the requested slots that are in memory, and reads the other requested slots from the journal.
-     * The slots in memory must not wait for a second request. Under load, they would be evicted while the journal is
-     * being read, and the requester would never catch up.
+     * If the slots in memory were left for a second request, a busy node would evict them while it reads the journal,
+     * and the requester would never catch up.
      */
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();
@@ -221,8 +221,8 @@ final class CatchUp {
         long last = reply.fromSlot() + reply.values().size() - 1;
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
-        // A response may consist of several parts. Wait for the next part only if the fetch has not advanced past this
-        // part. If it has, a later part has already arrived.
+        // A response may consist of several parts. Wait for the next part, unless the fetch is already past the end of
+        // this reply, which means that a later part has arrived.
         if (helped && reply.more() && prefix(fetch) == last) {
             fetch.expectNextPart(last + 1);
         } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, seat) > prefix(fetch)) {

@@ -56,8 +56,9 @@ final class Compaction {
 
     /**
      * Reports which prefix of the log this node holds. The report is sent to the leader, and also to this node itself,
-     * which receives it after an fsync. The reports continue until all members are known to hold the prefix. During a
-     * membership change the reports never stop, because the leader then depends on them.
+     * which receives it after an fsync and thereby learns that the prefix is durable. The reports continue until all
+     * members are known to hold the prefix. During a membership change the reports never stop, because the leader then
+     * depends on them.
      */
     void onTick(int leader, Effects effects) {
         if (--countdown > 0) {
@@ -126,8 +127,8 @@ final class Compaction {
     }
 
     /**
-     * Returns the slot up to which an applied prefix is also on this node's disk. The argument is the last slot of that
-     * prefix. The result is lower than the argument if the disk has lost slots in the prefix.
+     * Returns {@code prefix}, the last slot of an applied prefix. If the disk has lost slots in that prefix, returns
+     * the last slot before the lost ones instead.
      */
     private long durable(long prefix) {
         return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);
@@ -185,8 +186,9 @@ final class Compaction {
 
     /**
      * Returns whether this node must wait for free memory before it votes for another slot. The node waits if it is
-     * over its memory limit. A lower limit applies while the node still lacks slots that the sender of the {@code
-     * Accept} knows to be chosen. The reason is that no later slot can be evicted until the missing slots arrive.
+     * over its memory limit. A lower limit applies while the node still lacks slots that the sender of the
+     * {@code Accept} knows to be chosen. The reason is that the slots after this gap cannot be evicted until the gap is
+     * filled.
      */
     boolean isTooFullFor(Message.Accept accept) {
         long next = learner.chosenUpTo() + 1;

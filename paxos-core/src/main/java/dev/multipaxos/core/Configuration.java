@@ -143,8 +143,8 @@ public final class Configuration {
     }
 
     /**
-     * Returns the members of each zone as a bit mask. The given function maps a member's node id to
-     * its bit. The list is empty if there are no zones.
+     * Returns the members of each zone as a bit mask. The given function maps a node id to that member's bit in the
+     * mask. The list is empty if there are no zones.
      */
     List<Long> zones(IntToLongFunction bit) {
         TreeMap<String, Long> all = new TreeMap<>();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code base}. It is lower if the disk has lost chosen values, or has lost the snapshot that covered them. Other
  *     members must then send the lost data again
  * @param base the end of the prefix that is chosen and no longer in memory
- * @param chosenUpTo the last {@link Record.ChosenUpTo}, at least {@code base}
+ * @param chosenUpTo the slot in the last {@link Record.ChosenUpTo} record, at least {@code base}
  * @param entries the entries above {@code base}, in ascending order. An entry is marked {@code chosen} if the journal
  *     has a {@link Record.Chosen} for its slot
  * @param unknown the ranges of slots above {@code chosenUpTo} whose contents the disk has lost. The ranges are in
@@ -87,7 +87,7 @@ public record Durable(
      *
      * @param promised the promised ballot; no lower ballot is accepted or promised
      * @param base the end of the prefix that is chosen, applied and no longer in memory
-     * @param chosenUpTo the last {@link Record.ChosenUpTo}, at least {@code base}
+     * @param chosenUpTo the slot in the last {@link Record.ChosenUpTo} record, at least {@code base}
      * @param entries the entries above {@code base}, in ascending order
      */
     public Durable(Ballot promised, long base, long chosenUpTo, List<Entry> entries) {

@@ -63,8 +63,8 @@ final class Election {
             implements ReplicaState.Part {}
 
     /**
-     * How long an election counts as recent, in multiples of T. The period is long enough that, if an overloaded
-     * machine keeps causing elections, one election is still recent when the next one starts.
+     * How long an election counts as recent, in multiples of T. If an overloaded machine keeps causing elections, this
+     * period is longer than the interval between them.
      */
     private static final int REMEMBERED = 32;
     /**

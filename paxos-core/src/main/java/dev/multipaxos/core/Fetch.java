@@ -19,8 +19,8 @@ final class Fetch {
     record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount) {}
 
     /**
-     * The number of requests for the same slot after which {@link #isUnanswered} becomes true. By then, this node has
-     * asked one member that is known to have the slot, and possibly a second member.
+     * {@link #isUnanswered} becomes true after this many requests for the same slot. By then, this node has asked one
+     * member that is known to have the slot, and possibly a second member.
      */
     private static final int UNANSWERED_REQUESTS_MAX = 2;
 

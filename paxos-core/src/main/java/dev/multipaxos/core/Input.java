@@ -72,8 +72,8 @@ public sealed interface Input {
     record Executed(long slot) implements Input {}
 
     /**
-     * Requests the slot after which a linearizable read may run. The replica responds with {@link Effects#readReady} or
-     * {@link Effects#readRefused}.
+     * Asks which slot must be applied before a linearizable read can run. The replica responds with
+     * {@link Effects#readReady} or {@link Effects#readRefused}.
      *
      * @param token the caller's identifier for the read
      */
@@ -202,7 +202,7 @@ public sealed interface Input {
     record Shed() implements Input {}
 
     /**
-     * Sets whether the replica defers the announcing and recording of chosen slots. Deferral is off at first. While it
+     * Sets whether the replica announces and records chosen slots with a delay. This deferral is off at first. While it
      * is on, a leader reports newly chosen slots only with its next proposal or heartbeat, and an acceptor records its
      * chosen prefix only every few slots. Deferral affects only liveness. The driver must turn it off when it expects
      * no further proposal soon.

@@ -75,7 +75,8 @@ final class Learner {
         executed = Math.max(executed, slot);
         if (recordedUpTo < slot) {
             recordedUpTo = slot;
-            // Without this record, a node that restarts without the snapshot would find an unexplained gap in the log.
+            // Without this record, a node that loses the snapshot and restarts would find an unexplained gap in the
+            // log.
             effects.append(new Record.Installed(slot));
         }
     }

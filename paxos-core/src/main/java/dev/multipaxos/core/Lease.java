@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * Implements leader leases ({@code docs/internals/protocol.md} §9; Gray and Cheriton, 1989). A member that grants a
  * lease makes no promise to any other node until the lease ends. The member measures the lease on its own clock,
  * starting when it received the request. The leader relies on the lease for slightly less time. It measures that time
- * on its own clock, starting at the earlier moment when it sent the request. As long as every phase-1 quorum includes a
- * member that has granted the leader a lease, no other node can be elected. Every acknowledged command was therefore
- * chosen either under this leader or before this leader was elected.
+ * on its own clock, starting when it sent the request. As long as every phase-1 quorum includes a member that has
+ * granted the leader a lease, no other node can be elected. The leader can therefore serve reads locally: every
+ * acknowledged command was chosen either under this leader or before this leader was elected.
  *
  * <p>The leader needs no grant from itself, because it steps down whenever it makes a promise to another node.
  */
@@ -138,7 +138,7 @@ final class Lease {
         }
         long others = voterSet.seats() & ~members.bit(self);
         // Start with the newest grant. If the other voters cannot form a quorum without this node, the loop does not
-        // run, and this grant determines the end of the lease.
+        // run, and the newest grant determines the end of the lease.
         long oldest = askedAt.of(latestOf(others));
         while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);

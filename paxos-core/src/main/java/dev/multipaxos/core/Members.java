@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Tracks the voters of each slot, based on the membership changes that have been read from the log so far. This class
  * also assigns each node a local index, called the node's seat ({@code docs/internals/membership.md} §2). A set of
  * nodes is a {@code long} with one bit per seat. The initial members get their seats in ascending order of id. A seat
- * belongs to one combination of a node id and a storage id, which identifies the node's data directory. Before a seat
- * is reassigned, all state that was recorded for its previous node, such as votes and promises, is discarded.
+ * belongs to one node with one data directory, which is identified by a storage id. Before a seat is reassigned, all
+ * state that was recorded for its previous node, such as votes and promises, is discarded.
  */
 final class Members {
 
@@ -141,9 +141,9 @@ final class Members {
     }
 
     /**
-     * Returns the seat of a node, assigning one if necessary. If all seats are taken, this method reuses a non-member's
-     * seat, provided that the seat expires within the given number of ticks. Returns a negative number if there is no
-     * such seat.
+     * Returns the seat of a node, assigning one if necessary. A non-member's seat expires when that node stops sending
+     * messages. If all seats are taken, this method reuses a seat that expires within the given number of ticks.
+     * Returns a negative number if there is no such seat.
      */
     private int seat(int node, int ticks) {
         int seat = seatOf(node);

@@ -149,7 +149,7 @@ public sealed interface Message {
      * @param coveredTo the last slot that this chunk covers; {@link Long#MAX_VALUE} in the last chunk
      * @param entries the sender's entries in that range, in ascending order
      * @param chosenUpTo the sender's chosen prefix; {@code entries} omits the slots in this prefix
-     * @param clearedUpTo the prefix that every member holds and has applied
+     * @param clearedUpTo the prefix that every member has stored durably and applied
      * @param unknown the slots whose contents the sender has lost, as at most {@link #UNKNOWN_MAX} disjoint ranges in
      *     ascending order. The ranges include at least the lost slots between the previous chunk and this chunk
      * @param more whether the response has reached its size limit, in which case the candidate must request the rest
@@ -184,7 +184,7 @@ public sealed interface Message {
          * @param coveredTo the last slot that this chunk covers
          * @param entries the sender's entries in that range, in ascending order
          * @param chosenUpTo the sender's chosen prefix
-         * @param clearedUpTo the prefix that every member holds and has applied
+         * @param clearedUpTo the prefix that every member has stored durably and applied
          * @param unknown the slots whose contents the sender has lost
          */
         public Promise(
@@ -208,7 +208,7 @@ public sealed interface Message {
          * @param coveredTo the last slot that this chunk covers
          * @param entries the sender's entries in that range, in ascending order
          * @param chosenUpTo the sender's chosen prefix
-         * @param clearedUpTo the prefix that every member holds and has applied
+         * @param clearedUpTo the prefix that every member has stored durably and applied
          */
         public Promise(
                 Ballot ballot,
@@ -296,7 +296,7 @@ public sealed interface Message {
      *
      * @param ballot the leader's ballot
      * @param chosenUpTo the leader's chosen prefix
-     * @param clearedUpTo the prefix that every member holds and has applied
+     * @param clearedUpTo the prefix that every member has stored durably and applied
      * @param readRound identifies the group of linearizable reads that is waiting for responses to this heartbeat; 0 if
      *     no reads are waiting
      * @param leaseNanos the duration of the requested lease, or 0 if none is requested
@@ -445,7 +445,7 @@ public sealed interface Message {
      * The response to a {@link QuorumRead}. A node does not respond if its disk has lost some of its votes.
      *
      * @param round the number from the request
-     * @param upTo the highest slot, or 0 if there is none
+     * @param upTo the highest slot in which the sender has accepted or learned a value, or 0 if there is none
      */
     record QuorumReadReply(long round, long upTo) implements Message {
         @Override
