@@ -51,7 +51,7 @@ public final class PendingChangeLeaders {
         asked.remove(node);
     }
 
-    /** {@return whether no leader can still propose the change} */
+    /** {@return whether no leader is left that could propose the change} */
     public boolean areNone() {
         return asked.isEmpty();
     }
@@ -61,8 +61,8 @@ public final class PendingChangeLeaders {
      *
      * @param cancelled whether the caller cancelled the change
      * @param leftNanos the time until the deadline
-     * @return whether the change is withdrawn; from then on, the withdrawal must be sent to the leader, and the request
-     *     is no longer sent
+     * @return whether the change is withdrawn; if so, the caller must send the withdrawal to the leader from then on,
+     *     instead of the request
      */
     public boolean withdraw(boolean cancelled, long leftNanos) {
         withdrawn |= cancelled || leftNanos <= WITHDRAW_NANOS;

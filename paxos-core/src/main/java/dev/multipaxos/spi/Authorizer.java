@@ -7,8 +7,8 @@ package dev.multipaxos.spi;
  * <p>All members should use the same rules, because different members authorize different requests. The leader
  * authorizes commands and membership changes, whereas a query is authorized by the member that serves it.
  *
- * <p><b>Threads.</b> The authorizer is called for each frame from a client. The calls come from the node's threads that
- * apply and validate commands, and may be concurrent. The authorizer must return immediately and use only data in
+ * <p><b>Threads.</b> The authorizer is called for each message from a client. The calls come from the node's threads
+ * that apply and validate commands, and may be concurrent. The authorizer must return immediately and use only data in
  * memory. If it throws, the client's request is denied.
  */
 @FunctionalInterface
@@ -46,8 +46,8 @@ public interface Authorizer {
     /**
      * Checks whether a client may perform an action on one group of a {@link dev.multipaxos.PaxosHost}. A host calls
      * this method for commands, queries, watches and operator requests that address a group. It calls
-     * {@link #permits(String, Action)} for requests that address the host or its catalog, and a standalone node calls
-     * that method for all requests.
+     * {@link #permits(String, Action)} for requests that address the host or the list of all groups, and a standalone
+     * node calls that method for all requests.
      *
      * <p>A client can look up a group by name if it has {@code PROPOSE}, {@code READ} or {@code OPERATE} permission for
      * that group. A list of groups shows only those for which the client has {@code OPERATE} permission. A client with

@@ -59,8 +59,7 @@ public interface DurableStorage extends AutoCloseable {
          * @param group the group whose records may be lost
          * @param slotFrom the first slot that the lost records may have touched; 0 if they touched no slot
          * @param slotTo the last slot that the lost records may have touched; 0 if they touched no slot
-         * @param promisedRound the round of the ballot that was the group's promise once the lost records had been
-         *     written
+         * @param promisedRound the round of the group's promised ballot, including any promise in the lost records
          * @param promisedNode the node of that ballot
          * @throws IOException if the visitor cannot continue without the records; the storage propagates the exception
          */
@@ -143,8 +142,8 @@ public interface DurableStorage extends AutoCloseable {
      * has left at the end of the journal). All visited records are durable when the method returns.
      *
      * @param visitor receives the records
-     * @throws StorageException for any problem other than a torn tail or lost records that the visitor accepts; the
-     *     message specifies the file and the offset
+     * @throws StorageException if the replay fails; the message specifies the file and the offset. A torn tail is not a
+     *     failure. Neither are lost records, unless {@link RecordVisitor#damaged} throws
      */
     void replay(RecordVisitor visitor) throws StorageException;
 
@@ -241,8 +240,7 @@ public interface DurableStorage extends AutoCloseable {
     void idle() throws StorageException;
 
     /**
-     * {@return the logical end of the durable journal, in bytes} This position never decreases, even after trimming or
-     * copying.
+     * {@return the logical end of the durable journal, in bytes} This position never decreases, even after trimming.
      */
     long durablePosition();
 
@@ -290,8 +288,8 @@ public interface DurableStorage extends AutoCloseable {
      * @param group the group, positive
      * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left this host permanently
      * @param restatedFrom as in {@link DurableStorage#trim}
-     * @param copiedFrom a durable journal position; 0 if there is none. After this position, the journal has new copies
-     *     of all records that the group needs, including the records of its slots. The storage need not remember the
+     * @param copiedFrom a durable position after which the journal has new copies of all records that the group needs,
+     *     including the records of its slots; 0 if there is no such position. The storage need not remember the
      *     position across a restart
      */
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {

@@ -90,9 +90,9 @@ public interface SnapshotStore {
     Writer create(int group, long slot) throws StorageException;
 
     /**
-     * Starts writing a snapshot that will be unverified ("on trial") when it is committed. An unverified snapshot has
-     * not been restored successfully yet. Until {@link #settle} promotes the snapshot, {@link #latest} does not return
-     * it, and the previous snapshot is retained. Only the newest snapshot of a group can be unverified.
+     * Starts writing a snapshot that the state machine has not yet restored successfully. After its commit, such a
+     * snapshot is <i>unverified</i> ("on trial"). Until {@link #settle} promotes the snapshot, {@link #latest} does not
+     * return it, and the previous snapshot is retained. Only the newest snapshot of a group can be unverified.
      * <p>The default implementation does not support unverified snapshots, and creates a snapshot that takes effect
      * immediately. With such a store, there is no fallback if {@code restore} cannot read the snapshot.
      *
@@ -161,9 +161,9 @@ public interface SnapshotStore {
     }
 
     /**
-     * Finds the newest snapshot whose name, header and size are intact. The contents are checked as they are read, and
-     * a snapshot that was found to be corrupt no longer counts as intact. A snapshot whose last read failed is skipped
-     * until {@link #readAgain} has read it. May block on disk I/O.
+     * Finds the newest snapshot whose file name, header and size are intact. The contents are checked as they are read,
+     * and a snapshot that was found to be corrupt no longer counts as intact. A snapshot whose last read failed is
+     * skipped until {@link #readAgain} has read it. May block on disk I/O.
      *
      * @param group the group
      * @return the id; null if there is no snapshot

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * order.
  *
  * <p>Sending has two steps, like writing in {@link DurableStorage}: {@link #send} queues frames, and {@link #flush}
- * sends all queued frames.
+ * sends all queued frames. The sender passes each frame in two parts, a head and a body. The receiver gets the two
+ * parts concatenated.
  *
  * <p>The handshake is opaque to the transport. The first frame in each direction is a <i>hello</i>, which the {@link
  * Receiver} creates and validates. The transport enforces the handshake timeout, and delivers no other frame until both
@@ -404,9 +405,9 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Reports the certificates that new connections need, so that the node can warn before they expire. Any thread may
-     * call this method frequently, even before {@link #start} and after {@link #close}. It uses only data in memory and
-     * does not block.
+     * Reports the certificates that new connections need, so that the node can warn before they expire. This method may
+     * be called often and from any thread, even before {@link #start} and after {@link #close}. It uses only data in
+     * memory and does not block.
      *
      * @return the certificates; the default is {@link CertificateStatus#NONE}
      */

@@ -83,7 +83,7 @@ public record BootstrapConfig(
      * @param slot the last slot of the history
      * @param node the member whose replica was used
      * @param rescued whether the source cluster lost its majority. In that case, no quorum can tell which values were
-     *     chosen last. The member {@code node}'s latest accepted values are therefore treated as chosen
+     *     chosen last. The latest values that {@code node} accepted are therefore treated as chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 

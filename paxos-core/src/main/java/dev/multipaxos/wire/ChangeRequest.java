@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
  * @param withdrawn whether the request is cancelled; cancelling has no effect if the change is already in the log
  * @param zones whether the new quorums count zones instead of members; null to keep the current setting
- * @param automatic whether the change adds a single node that has made the request itself. The leader then also removes
- *     any member that has the same address as that node
+ * @param automatic whether a node has made the request in order to add itself and no other node. The leader then also
+ *     removes any member that has the same address as that node
  */
 public record ChangeRequest(
         long change,

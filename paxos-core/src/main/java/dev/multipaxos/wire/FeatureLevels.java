@@ -113,9 +113,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     }
 
     /**
-     * {@return a copy whose library level is at most 1} The leader starts from this copy when it proposes a {@link
-     * Command.Kind#RAISE} command. Level 1 is enough to read that command, and the leader requires a higher level only
-     * for a feature that needs it.
+     * {@return a copy whose library level is at most 1} Level 1 is enough to read a {@link Command.Kind#RAISE} command.
+     * The leader therefore puts a higher level in that command only if a feature needs it.
      */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);

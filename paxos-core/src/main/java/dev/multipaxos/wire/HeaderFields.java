@@ -17,8 +17,8 @@ import java.util.List;
  */
 public final class HeaderFields {
     /**
-     * The range of field numbers that identify the message kind. All other fields belong to the envelope, which
-     * identifies the sender and the receiver.
+     * The field numbers from {@code FIRST_KIND} to {@code LAST_KIND} identify the message kind. All other fields belong
+     * to the envelope, which identifies the sender and the receiver.
      */
     private static final int FIRST_KIND = 16;
 

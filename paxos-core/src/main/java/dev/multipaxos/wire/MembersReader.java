@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the membership data that {@link RegisterCodec} encodes. Untrusted input could exhaust the heap, because an
- * empty list element takes few bytes to encode but a whole object to decode. Lists are therefore read one element at a
- * time, and the count is checked before the next element is allocated.
+ * empty list element takes only a few bytes of input but is decoded into a whole object. Lists are therefore read one
+ * element at a time, and the count is checked before the next element is allocated.
  */
 final class MembersReader {
 

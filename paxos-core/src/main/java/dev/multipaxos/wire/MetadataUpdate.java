@@ -30,8 +30,8 @@ public record MetadataUpdate(Kind kind, String name, long cursorId, long slot, i
         /** Assigns a node id that is greater than {@code number} and than every id assigned before. */
         ASSIGN_ID(1),
         /**
-         * Creates a cursor unless it exists. If {@code number} is not 0, it becomes the maximum amount of log, in
-         * bytes, that is retained for the cursor.
+         * Creates a cursor unless it exists. If {@code number} is not 0, at most {@code number} bytes of log are
+         * retained for the cursor from then on.
          */
         OPEN_CURSOR(2),
         /** Moves a cursor forward. */

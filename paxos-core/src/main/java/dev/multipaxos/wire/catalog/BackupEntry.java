@@ -35,7 +35,7 @@ public sealed interface BackupEntry {
     record Slots(int group, Bytes logPart) implements BackupEntry {}
 
     /**
-     * Marks a gap in the backup of a group's log. A later entry is either a snapshot of the group or the group's
+     * Marks a gap in the backup of a group's log. The gap is followed by a snapshot of the group or by the group's
      * removal. The earlier entries contain every command that the group acknowledged before {@code completeMillis}.
      */
     record Gap(int group, long completeMillis) implements BackupEntry {}

@@ -16,7 +16,7 @@ public sealed interface CatalogCommand {
     record Announce(HostEntry host) implements CatalogCommand {}
 
     /**
-     * Creates a group with this name on {@code replicas} hosts.
+     * Creates a group on {@code replicas} hosts.
      *
      * @param isDefault whether the application has not specified a number of replicas. In that case, {@code replicas}
      *     is the lower of the default number and the number of hosts. The group then grows when hosts join. Format 1 of

@@ -83,8 +83,8 @@ public record GroupEntry(
     /**
      * One assignment of a group's replica to a host.
      *
-     * @param member the replica's member id in the group, which is host id + 10,000 × {@link #moves()}. Member ids are
-     *     never reused, and the formula ensures this even if the group returns to an earlier host
+     * @param member the replica's member id in the group, which is host id + 10,000 × {@link #moves()}. The formula
+     *     ensures that a member id is never reused, even if the group returns to a host that it has left
      * @param number the number that identifies the placement in the host's data directory; it is unique on that host
      * @param leaving whether the placement is deleted once the change in progress is complete
      */
@@ -169,8 +169,8 @@ public record GroupEntry(
     }
 
     /**
-     * {@return the newest placement on a host; null if there is none} The host deletes the data of its older placements
-     * immediately.
+     * {@return the newest placement on a host; null if there is none} The host deletes the data of the group's older
+     * placements immediately.
      */
     public @Nullable Placement on(int host) {
         for (int i = placements.size() - 1; i >= 0; i--) {
@@ -222,8 +222,8 @@ public record GroupEntry(
     }
 
     /**
-     * {@return whether the remaining replicas of a group that is being removed may form a quorum} The catalog does not
-     * know which configuration is in effect, so it considers the former configuration and all requested ones.
+     * {@return whether a group that is being removed might still have a quorum of replicas} The catalog does not know
+     * which configuration is in effect, so it considers the former configuration and all requested ones.
      */
     public boolean mayHaveQuorum() {
         // A host that replaces its replica with an empty one has an old and a new placement, but runs only one of them.

@@ -14,9 +14,9 @@ import java.util.List;
  *
  * @param group the group's id
  * @param chosenUpTo the last slot that the replica knows to be chosen
- * @param idleQuorum the size of a phase-1 quorum if the replica is idle, and otherwise 0. A replica is idle if it may
- *     vote in the next slot and has accepted no value after {@code chosenUpTo}. If a phase-1 quorum of idle replicas
- *     reports the same slot, the backup knows that no later slot had been chosen when it asked them
+ * @param idleQuorum the size of a phase-1 quorum if the replica is idle, and otherwise 0. A replica is idle if it is
+ *     allowed to vote in the next slot and has accepted no value after {@code chosenUpTo}. If a phase-1 quorum of idle
+ *     replicas reports the same slot, then no later slot had been chosen at the time of the backup's request
  */
 public record GroupPosition(int group, long chosenUpTo, int idleQuorum) {
 

@@ -46,8 +46,8 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
     public record Heard(long life, long number, long claims, boolean lacksClaims) {}
 
     /**
-     * A host numbers its claims in order. This record holds the claims with numbers above {@code from} and up to {@code
-     * to}, except those that later claims have replaced.
+     * The claims with numbers above {@code from} and up to {@code to}, except those that later claims have replaced. A
+     * host numbers its claims in order.
      */
     public record Claims(long from, long to, List<Claim> all) {}
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param digest the digest of the group's {@link GroupEntry.Seed}
  * @param upload a random number that identifies one attempt to upload the data
  * @param index the position of the part in that attempt. Part 0 starts the attempt, and replaces any other attempt
- * @param entry a chunk of the snapshot, slots of the log, or the end; null in part 0
+ * @param entry a chunk of the snapshot, slots of the log, or the end marker; null in part 0
  */
 public record SeedPart(
         long digest, long upload, long index, @Nullable BackupEntry entry) {

@@ -279,9 +279,9 @@ public sealed interface ClientMessage {
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, or empty. It is set if two conditions hold: full
-     *     disks would keep this member from accepting commands even as the leader, and the member knows of no other
-     *     member that could accept commands
+     * @param diskFull a human-readable description of the full disks, or empty. It is set if this member could not
+     *     accept commands even as the leader, because of full disks, and knows of no other member that could accept
+     *     them
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**
@@ -492,9 +492,9 @@ public sealed interface ClientMessage {
         /** Move all groups off {@code host}, and remove that host from the cluster. */
         RETIRE,
         /**
-         * Return the state of a change that one of the five tasks above has started. {@code number} is the ticket that
-         * identifies the change. While the change runs, the response has the status {@code UNKNOWN}, the ticket in
-         * {@code slot}, and the number of moves in progress in {@code bytes}. The final status is {@code OK},
+         * Return the state of a change that an earlier request, such as {@link #MOVE}, has started. {@code number} is
+         * the ticket (the id) of the change. While the change runs, the response has the status {@code UNKNOWN}, the
+         * ticket in {@code slot}, and the number of moves in progress in {@code bytes}. The final status is {@code OK},
          * {@code REFUSED} if the change was not executed, or {@code QUERY_FAILED} if its outcome is unknown.
          */
         POLL

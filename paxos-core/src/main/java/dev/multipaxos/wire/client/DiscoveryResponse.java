@@ -21,12 +21,12 @@ public sealed interface DiscoveryResponse {
             implements DiscoveryResponse {}
 
     /**
-     * The responder has an id and belongs to a cluster, although it may not be a member yet.
+     * The responder has an id and belongs to a cluster, although it might not be a member yet.
      *
      * @param cluster the stored name, or the configured name if none is stored
      * @param view the responder's identity and its view of the membership
-     * @param votes whether the responder may vote. An initial member must first wait until a majority of the other
-     *     initial members have recorded its storage id (the identity of its data directory)
+     * @param votes whether the responder is allowed to vote. An initial member must first wait until a majority of the
+     *     other initial members have recorded its storage id (the identity of its data directory)
      * @param met the initial members whose storage id the responder knows
      * @param connected the members to which the responder is connected
      * @param assigned the node id that the cluster has assigned to the requesting node, or 0

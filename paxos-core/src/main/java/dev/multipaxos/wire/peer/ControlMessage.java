@@ -64,8 +64,8 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender; a repeated request keeps its id
      * @param payload the request, encoded like a command
-     * @param isFeed whether the request instead asks for a part of the change feed (the stream of executed commands)
-     *     that the sender does not have
+     * @param isFeed whether the request is instead for the change feed (the stream of executed commands). The sender
+     *     then asks for a part of the feed that it lacks
      */
     record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
         /** Creates a request for the state machine. */
@@ -181,7 +181,7 @@ public sealed interface ControlMessage {
 
     /**
      * Asks whether the receiver has durably recorded the sender's storage id, which identifies its data directory. An
-     * initial member may not vote until enough peers have confirmed this, and repeats the request until then.
+     * initial member must not vote until enough peers have confirmed this, and repeats the request until then.
      */
     record PinRequest() implements ControlMessage {}
 

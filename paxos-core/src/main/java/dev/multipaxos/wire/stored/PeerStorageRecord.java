@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *     knew only one cluster
  * @param restartToken the random number in the peer's {@link RestartPoint} at that boot count; 0 if it is not known
  * @param ownRestartPoint the restart point of this member's own data directory. At startup, the member stores that
- *     point by rewriting the record of one peer. Null in a record that was written on contact with the peer
+ *     point in a new copy of the record of an arbitrary peer. Null in a record that was written on contact with the
+ *     peer
  */
 public record PeerStorageRecord(
         int node,
@@ -54,9 +55,9 @@ public record PeerStorageRecord(
 
     /**
      * Merges this record with another record for the same storage id. The record that was written later need not have
-     * the higher numbers. For example, a node writes one record, and is then run with an earlier library version, which
-     * notes the peer's progress in a second record. If the first record is copied afterwards, the copy is the latest
-     * record but has the lower numbers.
+     * the higher numbers. For example, a node writes one record and is then downgraded. The earlier library version
+     * notes the peer's progress in a second record. If the node then appends the first record again, the latest record
+     * has the lower numbers.
      *
      * @param other the other record; it is ignored if it is null or has a different storage id
      * @return a record with the higher of the two boot counts and the higher of the two positions

@@ -25,8 +25,8 @@ import java.util.Arrays;
  */
 public final class SnapshotCodec {
     /**
-     * The highest supported format. Snapshots use this format after a membership change, so that an older version
-     * rejects them instead of ignoring the change.
+     * The highest supported format. Snapshots taken after a membership change use this format, so that an older library
+     * version rejects them instead of ignoring the change.
      */
     public static final int FORMAT = 3;
 
