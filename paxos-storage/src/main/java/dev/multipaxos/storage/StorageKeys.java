@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The storage calls both methods while it is being opened, and waits for their results. After that, the thread
  * {@code paxos-storage-keys} calls the methods every ten seconds, without blocking the storage. These calls check that
- * a restart would find the current key and every key that the files need. Once a key has been returned, it is cached
+ * a restart would find the current key and every key that the files need. The storage caches each key that it receives
  * until the storage is closed.
  */
 public interface StorageKeys {

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  *     that sector is lost. Sectors that the write does not change are not counted.
  * <li>A file that grew has its new size or its old size. With the old size, data after the old end is lost. With the
  *     new size, unwritten bytes are zero.
- * <li>A truncation, which is always the last operation on a file, may survive or be lost. </ul>
+ * <li>A truncation may survive or be lost. It is always the last operation on its file. </ul>
  *
  * <p>If the number of parts is within a limit, every subset of surviving parts is tried. With more parts, only these
  * subsets are tried: the empty set, the full set, each set that omits one part, each single part, each prefix, and some
@@ -48,7 +48,7 @@ public final class CrashStates {
      */
     public record Effort(int partsMax, int atRandom) {}
 
-    /** The sizes that a disk may write atomically. The first entry stands for an entire write. */
+    /** The sizes of the parts into which a write is split. With the first size, a write is not split. */
     private static final int[] GRAINS = {Integer.MAX_VALUE, 4096, 512};
 
     private final Map<String, Content> names;

@@ -77,8 +77,8 @@ class JournalTest {
     }
 
     /**
-     * Some record sizes are close to the capacity of the first segment. The other sizes do not fit into that segment,
-     * and are close to the capacity of the larger segment that is created instead.
+     * A record of about 8,000 bytes nearly fills the first segment. A record of about 12,000 bytes gets a larger
+     * segment, and nearly fills that one.
      */
     @ParameterizedTest
     @ValueSource(ints = {7_900, 7_930, 7_960, 7_990, 8_020, 12_130, 12_138, 12_146})

@@ -100,7 +100,7 @@ class ManyCrashesTest {
                 default -> {
                     byte[] body = new byte[random.nextInt(random.nextInt(30) == 0 ? 40_000 : 1500)];
                     if (random.nextInt(4) != 0) {
-                        random.nextBytes(body); // the other bodies are zeros, like unused space
+                        random.nextBytes(body); // else it stays zero, like unused space
                     }
                     long slot = random.nextInt(4) == 0 ? 1 + random.nextLong(nextSlot) : nextSlot++;
                     Stored record = new Stored(1 + random.nextInt(3), 2, slot, slot, Bytes.wrap(body));

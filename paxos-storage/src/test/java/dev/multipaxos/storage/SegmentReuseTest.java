@@ -189,9 +189,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed. In
-     * such a file, a new record writes the same bytes to a sector as the failed write did. {@link MemoryDisk} then
-     * skips the sector as unchanged, so the new record never reaches the disk.
+     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed.
+     * When that file is reused, a new record puts the same bytes into a sector that the failed write had put there.
+     * {@link MemoryDisk} then skips the sector as unchanged, so the new record never reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -300,8 +300,8 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * If bytes resemble a batch header, recovery computes their CRC. To do so, it reads as many bytes as the supposed
-     * header declares as its length. Many such headers could therefore make a start very slow.
+     * If bytes resemble a batch header, recovery computes their CRC. The length field of this false header determines
+     * how many bytes recovery must read for the CRC. Many such headers could therefore make a start very slow.
      */
     @Tag("long")
     @ParameterizedTest

@@ -43,7 +43,7 @@ class SnapshotCrashTest {
     private @Nullable Keys keys;
     private final SplittableRandom ids = new SplittableRandom(1);
     private final SplittableRandom random = new SplittableRandom(2);
-    // maps a number of disk operations to the number of commits completed by then
+    // the number of completed commits, keyed by the number of disk operations so far
     private final NavigableMap<Integer, Integer> committed = new TreeMap<>();
     private final List<byte[]> contents = new ArrayList<>(); // for slots 10, 20 and so on
     private int states;

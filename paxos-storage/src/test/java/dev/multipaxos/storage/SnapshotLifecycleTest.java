@@ -144,8 +144,8 @@ class SnapshotLifecycleTest {
     }
 
     /**
-     * Starting a new snapshot deletes the unverified snapshot to free space. That is safe only if a verified snapshot
-     * remains as the fallback.
+     * Starting a new snapshot deletes an existing unverified snapshot to free space. That is safe only if a verified
+     * snapshot remains as the fallback.
      */
     @Test
     void a_new_snapshot_replaces_an_unverified_snapshot_only_if_a_verified_snapshot_is_known_to_be_intact()

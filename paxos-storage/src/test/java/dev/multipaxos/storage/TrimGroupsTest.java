@@ -54,7 +54,7 @@ class TrimGroupsTest extends SmallSegments {
         assertThat(slots(1)).containsExactly(4L, 5L, 6L, 7L);
     }
 
-    /** A group that was only trimmed keeps its trim point, even if none of its records remain. */
+    /** Group 1 is removed. Group 2 is only trimmed, so it keeps its trim point even if none of its records remain. */
     @Test
     void the_trim_point_of_a_removed_group_is_forgotten_after_its_last_record_is_deleted() throws Exception {
         write(1, 1);

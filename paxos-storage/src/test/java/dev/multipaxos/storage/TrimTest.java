@@ -145,9 +145,9 @@ class TrimTest extends SmallSegments {
     }
 
     /**
-     * A segment without valid records begins at the same journal position as the next segment. Such a segment arises
-     * when recovery copies all of its records to a new segment, and the process is killed before the old segment is
-     * truncated.
+     * A segment without valid records begins at the same journal position as the next segment. To create such a
+     * segment, the test lets recovery copy a segment's records to a new segment, and kills the process before the old
+     * segment is truncated.
      */
     @Test
     void a_segment_that_was_sealed_without_valid_records_is_recognized_as_trimmed() throws Exception {

@@ -43,7 +43,8 @@ class UnverifiedSnapshotFilesTest {
     private final SplittableRandom ids = new SplittableRandom(1);
     private final SplittableRandom random = new SplittableRandom(2);
     private final FileStorage storage = on(disk);
-    private final List<Integer> done = new ArrayList<>(); // operation count at which each state was reached
+    // For each state, the number of disk operations after which it was reached.
+    private final List<Integer> done = new ArrayList<>();
     private final List<Found> states = new ArrayList<>();
 
     private FileStorage on(RecordedDisk used) {

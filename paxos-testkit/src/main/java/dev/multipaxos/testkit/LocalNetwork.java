@@ -44,7 +44,7 @@ public final class LocalNetwork {
     }
 
     /**
-     * Sets the probability that a frame sent between nodes is dropped. The setting applies from now on.
+     * Sets the probability that a message sent between nodes is dropped. The setting applies from now on.
      *
      * @param probability from 0 (none) to 1 (all)
      */
@@ -53,7 +53,7 @@ public final class LocalNetwork {
     }
 
     /**
-     * Cuts the link between two nodes. Frames are dropped, and neither node is notified.
+     * Cuts the link between two nodes. Messages are dropped, and neither node is notified.
      *
      * @param one a node
      * @param other the other node

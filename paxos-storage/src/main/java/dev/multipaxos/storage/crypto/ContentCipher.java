@@ -32,7 +32,8 @@ public final class ContentCipher {
     /**
      * Encrypts a piece in place.
      *
-     * @param how the encryption parameters of the file. They must have been created since the storage was last opened
+     * @param how the encryption parameters of the file. They must have been created since the storage was last opened,
+     *     because older parameters could repeat a nonce
      * @param number the number of the piece
      * @param head associated data, which is authenticated but not encrypted
      * @param buffer holds the piece, followed by space for {@link #TAG_BYTES}

@@ -210,8 +210,8 @@ public final class Keyring {
     }
 
     /**
-     * Checks that the application still supplies a key. A key that it has never supplied in this run is skipped: only
-     * discarded snapshots use such a key, and startup does not read them.
+     * Checks that the application still supplies a key. The check is skipped if the key was never loaded in this run.
+     * Such a key is used only by discarded snapshots, which a restart does not read.
      */
     private void checkSupplied(StorageKeys keys, String id) throws StorageException {
         SecretKey before = known.get(id);
@@ -358,8 +358,8 @@ public final class Keyring {
     }
 
     /**
-     * Clears the thread's interrupt flag if the application's code has set it. Otherwise the next file operation on
-     * this thread would close the file.
+     * Clears the thread's interrupt flag if the application's code has set it. A file channel closes itself when an
+     * interrupted thread uses it.
      */
     private static void clearInterruptUnless(boolean wasInterrupted) {
         if (!wasInterrupted) {

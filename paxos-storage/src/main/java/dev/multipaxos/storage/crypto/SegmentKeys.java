@@ -33,9 +33,9 @@ public record SegmentKeys(
      * from} and {@code to} in the other segment, and are copied to the offset {@code start}.
      */
     public static SegmentKeys afterCopyOf(SegmentKeys other, long from, long to, int start, @Nullable Encryption own) {
-        // All records in the range have the same key, so it is enough to look at the first record. The other segment
-        // may itself begin with copied records that have a different key, but those are never in the range: they are
-        // marked as durable, and the range holds only records that are not marked yet.
+        // All records to copy have the same key, so it is enough to look at the first one. The other segment may begin
+        // with records from an earlier copy, which have a different key. Those records are never copied again, because
+        // recovery copies only records that are not yet known to be durable.
         Encryption copied = to > from ? other.at(from) : null;
         boolean alike = to == from || (copied == null && own == null);
         return alike ? of(own) : new SegmentKeys((int) (start + to - from), copied, own);

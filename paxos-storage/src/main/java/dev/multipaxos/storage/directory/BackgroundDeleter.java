@@ -35,8 +35,8 @@ public final class BackgroundDeleter {
     }
 
     /**
-     * Deletes files. After a crash or {@link #close}, a file may still exist. It may be truncated, so that only its
-     * beginning remains. At the next start, the storage must be able to recognize such a file as obsolete.
+     * Deletes files. A crash or {@link #close} can leave a file behind, either complete or truncated. At the next
+     * start, the storage must be able to recognize such a file as obsolete.
      */
     public void remove(List<String> names) {
         background.execute(() -> {

@@ -14,7 +14,8 @@ import java.util.List;
 /**
  * Finds the highest boot count in the journal. The boot count numbers the runs of the storage: it increases at every
  * start. Every run begins by writing a batch (the records of one fsync), and every batch records the boot count of its
- * run. The journal therefore holds the latest count even if the manifest, which also stores the count, is a stale copy.
+ * run. The file {@code MANIFEST} also stores the count, but the journal has the latest count even if that file is a
+ * stale copy.
  */
 final class BootCountScanner {
     private static final long NO_BATCH = -1;

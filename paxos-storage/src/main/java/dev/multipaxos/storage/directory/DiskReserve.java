@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code RESERVE}, which sets disk space aside. The file is filled with zeros so that no other program can
- * take that space. On a full disk, the file is renamed and becomes the next segment. The reserve is also shortened to
- * free space whenever a small metadata file could not be replaced otherwise.
+ * take that space. On a full disk, the file is renamed and becomes the next segment. If the disk has no space for a new
+ * version of a small metadata file, the reserve is shortened to provide that space.
  *
  * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
  * only a minimal reserve is created at startup. {@link SegmentPreallocator} extends the reserve to full size when the
@@ -29,10 +29,7 @@ public final class DiskReserve implements SpareSpace {
     /** The space needed to replace the small metadata files, with a margin. */
     static final int SMALL_BYTES = 64 * 1024;
 
-    /**
-     * The size of the segment that a minimal reserve can become. If the configured segment size is smaller, that size
-     * applies instead.
-     */
+    /** A minimal reserve has space for a segment of this size, or of the configured segment size if that is smaller. */
     static final int MINIMAL_SEGMENT_BYTES = 1024 * 1024;
 
     private static final int PAGE_BYTES = SegmentHeader.COPY_BYTES;

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class SegmentPreallocator {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
 
-    /** The maximum number of calls to {@link #retry} that are skipped while free space has not increased. */
+    /** While free space does not increase, {@link #retry} makes only one attempt in this many calls. */
     private static final int RETRIES_SKIPPED_MAX = 16;
 
     /**
@@ -112,8 +112,8 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * {@return the total size of the spares and of the further segments that would fit on the disk} The reserve is not
-     * counted.
+     * {@return the total size of the spares, plus that of the new segments that would fit into the free space} The
+     * reserve is not counted.
      */
     public synchronized long availableBytes() {
         long usable = Math.min(gauge.space().usableBytes(), Long.MAX_VALUE / 2);

@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
 public final class SpaceGauge {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGauge.class);
 
-    /** On a large volume, a warning is raised if the free space holds fewer than this many segments. */
+    /** On a large volume, a warning is raised if there is space for fewer than this many segments. */
     static final int WARN_SEGMENTS = 16;
 
-    /** On a large volume, the node accepts no new log values if the free space holds fewer than this many segments. */
+    /** On a large volume, the node accepts no new log values if there is space for fewer than this many segments. */
     private static final int STOP_SEGMENTS = 4;
 
     /**
@@ -119,8 +119,8 @@ public final class SpaceGauge {
     }
 
     /**
-     * Returns whether the watermarks are so low that another program could use up the remaining space unnoticed. In
-     * that case, the next segment and the reserve must be created early.
+     * Returns whether the watermarks are so low that another program could use up the remaining space between two
+     * measurements. In that case, the next segment and the reserve must be created early.
      */
     public synchronized boolean isSmallVolume() {
         return !hasConfiguredWatermarks && stopBytes < (long) STOP_SEGMENTS * segmentBytes;

@@ -344,8 +344,8 @@ public final class StorageDirectory {
     }
 
     /**
-     * Returns whether a segment is an empty predecessor of the first listed segment. If a segment ended without any
-     * valid record, it starts at the same journal position as its successor.
+     * Returns whether a segment is an empty predecessor of the first listed segment. A segment without valid records
+     * starts at the same journal position as its successor.
      */
     private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
             throws IOException {

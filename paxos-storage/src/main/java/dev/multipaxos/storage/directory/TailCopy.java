@@ -73,8 +73,8 @@ public final class TailCopy {
         int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
         boolean full = disk.usableBytes() - DiskReserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
         DiskReserve diskReserve = directory.diskReserve();
-        // On a full disk, the copy may use the reserved space. That space is soon regained, because cutOff truncates
-        // the old segment by nearly as much as the copy takes.
+        // On a full disk, the copy is written to the file that reserves disk space. Nearly as much space is soon freed
+        // again, when cutOff truncates the old segment.
         DiskFile reserved = full ? diskReserve.become(name, needed) : null;
         Segment copy;
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {

@@ -71,7 +71,7 @@ final class DirectFile implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            // Try again without direct I/O. If direct I/O was not the cause, this call throws too.
+            // Check that direct I/O caused the failure. With any other cause, an ordinary open throws too.
             FileChannel.open(path, StandardOpenOption.READ).close();
             return null;
         }

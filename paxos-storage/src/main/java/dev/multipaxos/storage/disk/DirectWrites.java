@@ -24,8 +24,7 @@ final class DirectWrites implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
 
     /**
-     * The page size. When the journal first writes to a page, it writes the whole page, so the page does not have to be
-     * read from disk first.
+     * The page size. The journal's first write to a page covers the whole page, so the page need not be read from disk.
      */
     private static final int PAGE_BYTES = 4096;
 

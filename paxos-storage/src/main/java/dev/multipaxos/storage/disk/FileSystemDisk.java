@@ -31,10 +31,10 @@ public final class FileSystemDisk implements Disk {
 
     /**
      * While this process has a directory locked, a system property is set. The property's name is this prefix followed
-     * by the directory's real path. The operating system's lock is not enough: it does not exclude the process that
-     * holds it, and it is released when that process closes any channel to the lock file. If the same process tries to
-     * lock the directory again, it must therefore not even open the lock file. A system property is used instead of a
-     * static field, because two class loaders may have loaded this class.
+     * by the directory's real path. The operating system's lock is not enough, because it excludes only other
+     * processes. That lock is also released when this process closes any channel to the lock file. A second locking
+     * attempt in this process must therefore not even open the lock file. A system property is used instead of a static
+     * field, because two class loaders may have loaded this class.
      */
     private static final String LOCKED = "dev.multipaxos.storage.locked:";
 
@@ -249,8 +249,8 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Queries the size through the directory's path, because a {@link java.nio.file.FileStore} needs the mount table,
-     * which a chroot lacks.
+     * Returns the free or total space of the volume. This uses {@link File}, because a {@link java.nio.file.FileStore}
+     * needs the mount table, which a chroot lacks.
      */
     private long bytes(ToLongFunction<File> which) throws IOException {
         if (directory.getFileSystem() != FileSystems.getDefault()) {

@@ -23,8 +23,7 @@ final class GroupIndex {
     private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
     private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
 
-    // The group no longer needs the segments before this one, because its records in them were copied to later
-    // segments.
+    // The group no longer needs the segments before this one, because later segments hold copies of its live records.
     private int firstUncopied;
 
     void copiedBefore(int inSegment) {

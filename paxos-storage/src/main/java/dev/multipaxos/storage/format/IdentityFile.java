@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity of a directory, stored in {@code IDENTITY}. The file is written when the directory is formatted. The
- * file is rewritten if the cluster is bootstrapped again before the node has voted with this directory. It is also
- * rewritten if the requirements for opening the directory become stricter.
+ * file is rewritten if the bootstrap configuration is replaced, which is possible only before the node's first vote. It
+ * is also rewritten if the requirements for opening the directory become stricter.
  *
  * @param node the node id
  * @param storageId a random number, not 0

@@ -6,7 +6,7 @@ package dev.multipaxos.storage.format;
  *
  * <pre>
  *  0 length u32   4 type u8   5 format u8   6 flags u16   8 batch u64   16 group u32   20 body length u32
- *    appended:      24 first slot u64   32 last slot u64   40 body …, if it is encrypted 16 bytes more than its length
+ *    appended:      24 first slot u64   32 last slot u64   40 body …, then a 16-byte tag if the body is encrypted
  *    batch header:  24 synced up to u64   32 batch bytes u64   40 records u32   44 previous CRC u32
  *                   48 groups u32   52 groups of the batch before u32   56 marks, 32 bytes for each group …
  *                   then the boot count u32, 0 if an earlier version wrote the header

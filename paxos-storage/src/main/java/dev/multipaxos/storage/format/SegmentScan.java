@@ -41,7 +41,7 @@ public final class SegmentScan {
      * Rethrows an earlier read error, if there was one. The other methods hide such errors and treat unreadable data as
      * zeros.
      *
-     * @param from the offset before which errors are ignored
+     * @param from a file offset; errors in earlier pages are ignored
      */
     public void mustHaveRead(long from) throws IOException {
         readBuffer.mustHaveRead(from);
@@ -226,7 +226,7 @@ public final class SegmentScan {
     }
 
     /**
-     * Passes the record to a visitor. The record's CRC is valid. If the visitor cannot decode the record, then either
+     * Passes the record to a visitor. The visitor can fail to decode the record despite its valid CRC. In that case,
      * the record was already corrupt when it was appended, or another library version wrote it.
      */
     public void visit(RecordVisitor visitor, Bytes body) throws StorageException {

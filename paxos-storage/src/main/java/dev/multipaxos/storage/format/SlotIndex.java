@@ -42,7 +42,7 @@ public final class SlotIndex {
      * The blocks to read.
      *
      * @param blocks the blocks, in journal order
-     * @param slotTo the last slot for which all blocks are included
+     * @param slotTo the last selected slot. The blocks hold all records of the selected slots
      */
     public record Selection(List<Block> blocks, long slotTo) {
 
@@ -121,7 +121,7 @@ public final class SlotIndex {
      * @param from the first slot
      * @param to the last slot
      * @param maxBytes the size budget; the blocks of the first slot are always included
-     * @return the blocks and the last slot that they hold
+     * @return the blocks and the last selected slot
      */
     public synchronized Selection find(int group, long from, long to, long maxBytes) {
         GroupIndex entries = groups.get(group);

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotName(int group, long slot, long id, Kind kind) {
 
     /**
-     * The verification state of a snapshot. Library versions that know only {@code COUNTS} ignore snapshots of the
-     * other kinds. This is safe, because the journal is complete without those snapshots.
+     * The verification state of a snapshot. If a library version knows only the kind {@code COUNTS}, it ignores
+     * snapshots of the other kinds. This is safe, because the journal is complete without those snapshots.
      */
     public enum Kind {
         /** The snapshot is verified, and replaces the journal up to its slot. */

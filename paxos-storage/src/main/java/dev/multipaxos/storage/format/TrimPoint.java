@@ -3,8 +3,8 @@ package dev.multipaxos.storage.format;
 /**
  * The point up to which a group's records are obsolete.
  *
- * @param upTo a slot. A record that affects slots is obsolete if it affects no slot above this slot
- * @param restatedFrom a journal position. A record that affects no slot is obsolete if it ends at or before this
+ * @param upTo a slot. A record with a slot range is obsolete if that range ends at or before this slot
+ * @param restatedFrom a journal position. A record without a slot range is obsolete if it ends at or before this
  *     position
  */
 public record TrimPoint(long upTo, long restatedFrom) {

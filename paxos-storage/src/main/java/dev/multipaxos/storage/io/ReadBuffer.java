@@ -109,8 +109,8 @@ public final class ReadBuffer {
     }
 
     /**
-     * Skips 8-byte words that contain only zeros, without reading from the file. This is much faster than testing each
-     * word, above all before the JIT compiler has run.
+     * Skips 8-byte words that contain only zeros, without reading from the file. Comparing many bytes at once is much
+     * faster than a loop over the words, especially before the JIT compiler has run.
      *
      * @param from an offset that is currently buffered
      * @return the offset of the first word that is not zero or not completely buffered

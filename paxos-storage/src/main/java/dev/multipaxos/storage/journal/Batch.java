@@ -96,9 +96,8 @@ final class Batch {
      * @param number the batch number
      * @param syncedUpTo the current durable position
      * @param previousCrc the CRC of the preceding record
-     * @return the buffers to write. If the batch starts a new page, the rest of that page is padded with zeros. Without
-     *     the padding, the operating system might first have to read the page from disk, if the file is reused from an
-     *     old segment
+     * @return the buffers to write. If the batch starts a new page, the rest of that page is padded with zeros. In a
+     *     reused file, a write to only part of the page could make the operating system read the page from disk first
      */
     ByteBuffer[] seal(
             ChainedCrc chainedCrc, Segment segment, long offset, long number, long syncedUpTo, int previousCrc)

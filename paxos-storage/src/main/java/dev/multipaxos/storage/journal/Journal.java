@@ -36,7 +36,7 @@ public final class Journal {
      * @param marks the summary of that batch, with one entry for each group
      * @param mark a sync mark, which is a journal position below which all data was durable. All records lie below this
      *     position
-     * @param unmarked true if the journal itself does not yet contain a sync mark that covers the last records
+     * @param unmarked true if no header in the journal marks the last records as durable yet
      */
     public record End(Segment segment, int end, int crc, long batch, BatchSummary marks, long mark, boolean unmarked) {}
 

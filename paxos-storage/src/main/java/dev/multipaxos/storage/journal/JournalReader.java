@@ -44,8 +44,8 @@ public final class JournalReader {
     }
 
     /**
-     * A record that was found. If {@code corruptRange} is set, this is instead a corrupt region, with the range of
-     * slots that may be missing.
+     * Either a record or, if {@code corruptRange} is set, a corrupt region. For a corrupt region, the slot range covers
+     * the slots that might be missing.
      */
     private record Found(
             int kind,
@@ -56,8 +56,8 @@ public final class JournalReader {
 
     /**
      * Reads records. The index selects the blocks of the journal to read. All records of those blocks are collected
-     * before any record is delivered, because a later block may hold another record for an earlier slot. Only then can
-     * the reader determine which slots fit completely within {@code maxBytes}.
+     * before any record is delivered, because a later block may hold another record for an earlier slot. The reader
+     * needs all records of a slot to determine whether that slot fits within {@code maxBytes}.
      */
     public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
         closeTrimmed();

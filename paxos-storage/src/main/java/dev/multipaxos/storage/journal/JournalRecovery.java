@@ -135,8 +135,8 @@ public final class JournalRecovery {
 
     /**
      * Checks that a segment's file is not too short. A short file is caused by corruption, not by a torn write: the
-     * file's size was durable before the manifest listed the file, and the storage never truncates any of the file's
-     * records.
+     * file's size was durable before the manifest listed the file, and the storage only ever cuts off the unused end of
+     * a file.
      */
     private void checkSize(Segment segment, long size, long least) throws IOException {
         if (size < least) {
@@ -274,8 +274,8 @@ public final class JournalRecovery {
 
     /**
      * Fails if a batch's boot count is so high that the manifest must be an old copy. The boot count is the number of
-     * the run that wrote the batch. Opening the directory has already scanned for boot counts, but that scan may have
-     * missed this batch.
+     * the run that wrote the batch. Opening the directory has already scanned for boot counts, but that scan stops at
+     * the first corrupt batch header.
      */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
@@ -394,8 +394,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Returns whether the page cache shows no data after the end of the records, where the disk showed none. Data that
-     * is only in the cache would be the remains of a failed write.
+     * Returns whether the page cache, like the disk, has no data after the end of the records. Data that is only in the
+     * cache would be the remains of a failed write.
      */
     private boolean isUnused(Segment segment, long end, long limit) throws IOException {
         try (DiskFile cached = disk.open(segment.name, false)) {

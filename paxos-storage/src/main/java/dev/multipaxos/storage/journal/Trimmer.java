@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes obsolete segments, oldest first. First, a manifest that no longer lists these segments is made durable. Then
  * their files are recycled or deleted in the background. If a crash occurs between the two steps, the files are deleted
- * at the next start. These leftover files are recognized by their journal position or by their temporary name.
+ * at the next start. These leftover files are recognized by their journal position, or by the temporary name that a
+ * file has during recycling.
  *
  * <p>Owned by the storage thread.
  */

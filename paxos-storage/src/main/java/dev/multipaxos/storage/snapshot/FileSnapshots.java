@@ -166,7 +166,7 @@ public final class FileSnapshots implements SnapshotStore {
         SnapshotName name = writer.name();
         Stored original = writer.original();
         if (original != null && (original.unwanted || original.name.kind() != name.kind() || !id.equals(original.id))) {
-            // This is a re-encrypted copy, and its original has changed in the meantime.
+            // The writer made a re-encrypted copy, but the original became obsolete or changed its state meanwhile.
             discard(writer);
             return;
         }
@@ -320,10 +320,10 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Frees space before the next snapshot is written, so that there are never more than two complete snapshots. The
-     * unverified snapshot is not needed if the promoted snapshot and the journal after it are available. Discarded
-     * snapshots are truncated so that only their names remain. Their content is not needed, because the node has
-     * already started successfully without them.
+     * Frees space before the next snapshot is written, so that there are never more than two complete snapshots. An
+     * unverified snapshot is deleted if an intact promoted snapshot exists, because the promoted snapshot and the
+     * journal are enough for a restart. Discarded snapshots are truncated so that only their names remain. Their
+     * content is not needed, because the node has already started successfully without them.
      */
     private void freeSpace(int group, long slot) {
         if (newestFirst(group, Kind.COUNTS).stream().anyMatch(stored -> stored.proven && identify(stored) != null)) {

@@ -245,8 +245,8 @@ public final class Inspection {
     }
 
     /**
-     * {@return the number of bytes written after the end of the records} In a recycled file, only the bytes up to the
-     * next valid batch are counted.
+     * {@return the number of bytes written after the end of the records} A recycled file also holds old data there, so
+     * only the bytes up to the next valid batch header are counted.
      */
     private static long tail(SegmentScan scan, SegmentHeader header, long end) throws IOException {
         return header.usedBefore()

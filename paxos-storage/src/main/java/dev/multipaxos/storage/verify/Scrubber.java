@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>The scrubber never reads the active segment and does not modify any file. A file that is deleted concurrently does
  * not count as corrupt.
  *
- * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by the thread {@code paxos-storage-scrub} after
- * {@link #start}, or otherwise by a simulation. Any thread may call {@link #close}. That method waits for the current
- * step to finish, but cuts short a pause between steps.
+ * <p><b>Threads.</b> {@link #step} is called by one thread at a time. After {@link #start}, this is the thread {@code
+ * paxos-storage-scrub}. A simulation calls {@code step} directly instead. Any thread may call {@link #close}. That
+ * method waits for the current step to finish, but cuts short a pause between steps.
  */
 public final class Scrubber implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);

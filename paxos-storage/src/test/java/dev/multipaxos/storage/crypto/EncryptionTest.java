@@ -311,7 +311,7 @@ class EncryptionTest {
             }
             storage.trim(1, 7, storage.durablePosition(), 0);
             int segments = used.journals().size() - used.spares().size();
-            // Start two more segments, because the first of them is a new file and only the second is a reused one.
+            // Write until two more segments have begun. The first is a new file, and the second is a reused one.
             while (used.journals().size() - used.spares().size() < segments + 2) {
                 Stored.of(1, ++slot, 3_000).appendTo(storage);
                 storage.sync();

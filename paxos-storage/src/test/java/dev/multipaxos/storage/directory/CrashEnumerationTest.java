@@ -463,7 +463,7 @@ class CrashEnumerationTest {
      * @param upToAtMost the slot of the last requested trim
      * @param restatedFrom the number of records that had been appended before the last completed trim began. A trim
      *     begins by appending fresh copies of the records that have no slot
-     * @param groups the highest group that the trim in progress may already have reached
+     * @param groups the highest group whose trim has begun; the groups are trimmed in ascending order
      * @param restatedNow the number of records that had been appended before the trim in progress began
      * @param swept the number of records that had been appended before a compaction began; 0 if there was no
      *     compaction. A compaction removes group 1, copies the records of group 2 and trims group 3, so {@code
@@ -557,7 +557,7 @@ class CrashEnumerationTest {
         }
 
         /**
-         * Checks that a compaction took effect either for all groups or for none. It may take effect only after the
+         * Checks that a compaction took effect either for all groups or for none. It must not take effect before the
          * copied records are durable.
          */
         private void checkCompaction(List<Stored> found) {

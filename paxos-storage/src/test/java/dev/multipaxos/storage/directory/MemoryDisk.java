@@ -231,7 +231,7 @@ public final class MemoryDisk implements Disk {
         return new MemoryFile(name, content, writable);
     }
 
-    /** Reads the data that is on the disk after all dirty pages have been written. */
+    /** Opens a view of the file as it would be on disk after an fsync, without the data that a failed fsync lost. */
     @Override
     public synchronized @Nullable DiskFile openPastCache(String name) throws IOException {
         step();

@@ -416,8 +416,8 @@ class RecoveryTest {
     }
 
     /**
-     * Corrupt data is removed only by a trim, and the active segment cannot be trimmed. To seal a segment means to
-     * continue in a new one.
+     * Corrupt data is removed only by a trim, and the active segment cannot be trimmed. A segment is sealed when
+     * writing moves on to a new segment.
      */
     @Test
     void a_start_seals_a_corrupt_last_segment_so_that_it_can_be_trimmed() throws Exception {

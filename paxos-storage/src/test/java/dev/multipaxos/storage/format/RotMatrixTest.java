@@ -461,7 +461,8 @@ class RotMatrixTest {
         }
         if (directory.headers.containsKey(name)) {
             int expected = directory.expected(name, Objects.requireNonNull(files.get(name)));
-            if (expected != STOPS || found != directory.records.size()) { // only an empty batch may be lost
+            // A start that is expected to fail is also allowed to succeed, provided that it finds every record.
+            if (expected != STOPS || found != directory.records.size()) {
                 assertThat(found).as(said).isEqualTo(expected);
             }
         } else {
@@ -634,8 +635,8 @@ class RotMatrixTest {
     }
 
     /**
-     * The group must stay marked as removed. Otherwise a host would receive a corruption report for the group without
-     * knowing of its removal, and would start the group again.
+     * If the storage forgot the removal too early, it would report corruption for a group that seems to exist. A host
+     * (a process that runs many groups) would then start that group again.
      */
     @Test
     void a_removed_group_is_remembered_while_it_has_corrupt_records_and_is_forgotten_afterwards() throws Exception {

@@ -113,8 +113,8 @@ class FileSnapshotsTest {
     }
 
     /**
-     * An open reader keeps the older snapshot from being deleted. After a restart, the older snapshot is instead kept
-     * until the newer one has been read completely and is known to be intact.
+     * A replaced snapshot is needed while it has an open reader. After a restart, it is needed until its replacement
+     * has been read completely and is known to be intact.
      */
     @Test
     void a_replaced_snapshot_is_deleted_once_it_is_no_longer_needed() throws Exception {
