@@ -16,8 +16,9 @@ import java.util.List;
  *     nothing for three intervals is closed. Use about the same value on all nodes and clients. With a shorter
  *     interval, a long process pause closes connections. With a longer interval, half-open connections survive longer
  * @param peerOutboundBytesMax the maximum number of bytes queued on one connection to a node; 16 MiB by default. The
- *     limit must be at least the maximum frame size. Frames that do not fit into the queue are dropped. With a lower
- *     limit, bursts are lost and retransmitted. A higher limit uses more memory for a stalled peer
+ *     limit must be at least the maximum size of a frame (one message). Frames that do not fit into the queue are
+ *     dropped. With a lower limit, bursts are lost and retransmitted. A higher limit uses more memory for a stalled
+ *     peer
  * @param clientOutboundBytesMax the maximum number of bytes queued for one client; 8 MiB by default. The limit must be
  *     at least the maximum frame size. A client whose queue exceeds the limit is disconnected. A higher limit uses more
  *     memory for each stalled client
@@ -28,9 +29,9 @@ import java.util.List;
  * @param reconnectMax the maximum backoff; 2 s by default. The backoff doubles until it reaches this value. Each delay
  *     is chosen at random between half and all of the current backoff. With a higher maximum, it takes longer to
  *     reconnect to a node that has come back
- * @param bulkIdle how long an additional connection to a node may be idle before it is closed; 10 s by default. Such
- *     connections carry either frames over 16 KiB or bulk data, such as snapshots. A shorter time causes more
- *     reconnects. A longer time keeps an extra socket open for each node
+ * @param bulkIdle the idle time after which an extra connection to a node is closed; 10 s by default. Extra connections
+ *     are opened for frames over 16 KiB and for bulk data, such as snapshots. A shorter time causes more reconnects. A
+ *     longer time keeps an extra socket open for each node
  * @param eventLoopThreads the number of threads that serve the connections; 1 by default. With more threads, the
  *     connections of many clients can be served on more processors, but more messages are passed between threads
  * @param sharesThread whether the node's event loop runs on the first of the threads that serve the connections; true

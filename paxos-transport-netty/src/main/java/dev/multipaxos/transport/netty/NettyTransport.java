@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * A frame is one message on a connection. A frame whose length exceeds the size limit is rejected before any memory is
  * allocated for it, and the first checksum mismatch closes the connection. Until the handshake completes on both sides,
- * the limit is 64 KiB regardless of the configured frame size. A connection that receives no data for three ping
- * intervals is closed. The frame layout is described in {@code docs/internals/transport.md}.
+ * the size limit is always 64 KiB. A connection that receives no data for three ping intervals is closed. The frame
+ * layout is described in {@code docs/internals/transport.md}.
  *
  * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. While
  * there are host names to resolve, it also runs the thread {@code paxos-netty-resolver}. The methods {@link #start} and

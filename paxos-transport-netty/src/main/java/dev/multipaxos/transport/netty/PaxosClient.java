@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * often it is retried.
  *
  * <p>Calls are asynchronous. Calls that are submitted while the client is sending earlier calls are batched into one
- * frame. Concurrent commands may be executed in any order. To order two commands, wait for the result of the first, or
- * implement {@link dev.multipaxos.OrderedStateMachine}.
+ * frame (network message). Concurrent commands may be executed in any order. To order two commands, wait for the result
+ * of the first, or implement {@link dev.multipaxos.OrderedStateMachine}.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete on the
  * thread that reads the responses, {@code paxos-client-N}. A stage that is chained to a future blocks the whole client
@@ -120,9 +120,9 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
      * Returns the interface for changing the cluster's membership, like {@link dev.multipaxos.PaxosNode#members} on a
      * member. Each change counts as one pending call of this client.
      *
-     * @return the interface for membership changes. A change uses the deadline of {@link Members}, not that of this
-     *     client. The future of a change completes like the futures of this client's other calls. It may fail as
-     *     described at {@link Members}, or with {@link PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
+     * @return the interface for membership changes. A change has its own timeout, {@link Members#DEADLINE} by default.
+     *     The future of a change completes like the futures of this client's other calls. It may fail as described at
+     *     {@link Members}, or with {@link PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
      */
     public Members members() {
         return Members.by(this::change);
@@ -264,8 +264,8 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         }
 
         /**
-         * Sets the maximum size of a command or query. The default is 1 MiB. It should equal the members' {@link
-         * Limits#valueBytes}, because they reject a larger command ({@link PaxosException.NotExecuted}).
+         * Sets the maximum size of a command or query. The default is 1 MiB. It should equal the members'
+         * {@link Limits#valueBytes}, because the members reject a larger command ({@link PaxosException.NotExecuted}).
          *
          * @param valueBytes the encoded size in bytes
          * @return this

@@ -95,16 +95,16 @@ public final class Tls {
      * default, no machine certificate is accepted.
      *
      * <p>A certificate with a matching name can act as <em>any</em> member, at any address, even if it also matches a
-     * client pattern. When the certificate is used to connect as a client, the client's name is {@code node/} followed
-     * by the matching name.
+     * client pattern. A process that connects as a client with such a certificate gets the client name
+     * {@code node/NAME}, where {@code NAME} is the matching name.
      *
      * @param namePatterns patterns such as {@code meta-*.meta.prod.svc} or {@code spiffe://example.org/sa/meta}, which
      *     replace any earlier ones. A {@code *} matches one or more characters within one label or path segment. One
      *     entry may be {@code multipaxos://CLUSTER}. A process with a machine certificate then also accepts the
      *     {@code multipaxos://} certificates of that cluster's nodes and clients
      * @return the changed copy
-     * @throws IllegalArgumentException if a pattern is malformed, or if it covers a whole client pattern. Such a
-     *     pattern would let those clients act as members
+     * @throws IllegalArgumentException if a pattern is malformed, or if it matches every name that one of the client
+     *     patterns matches. Such a member pattern would let those clients act as members
      */
     public Tls withMembers(String... namePatterns) {
         Tls changed = copied();

@@ -174,8 +174,8 @@ public final class ModelCluster {
     }
 
     /**
-     * Executes a command at most once. {@code results} maps the session's sequence numbers to results. Its first entry
-     * is only a marker, which holds the highest sequence number that the client has acknowledged.
+     * Executes a command at most once. {@code results} maps the session's sequence numbers to results. The map's first
+     * entry is only a marker, which holds the highest sequence number that the client has acknowledged.
      */
     private Result apply(Command command, SortedMap<Long, Bytes> results) {
         long acknowledged = Math.max(command.acknowledgedBelow() - 1, results.isEmpty() ? 0 : results.firstKey());

@@ -82,7 +82,8 @@ class NettyTransportTest extends LeakChecked {
 
             two.await("the frame", () -> two.frames == 1);
             Bytes arrived;
-            synchronized (two) { // The handshake of the connection for large frames may follow the frame.
+            // Another event might still be added: the handshake of the separate connection for large frames.
+            synchronized (two) {
                 arrived = two.events.stream()
                         .filter(event -> event.what().equals("peer"))
                         .findFirst()

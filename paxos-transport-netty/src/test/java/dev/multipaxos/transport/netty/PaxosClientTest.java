@@ -523,7 +523,8 @@ class PaxosClientTest extends LeakChecked {
         await("the command to arrive", () -> cluster.frames >= before);
         CompletableFuture<String> fromCallback = client.read(Consistency.LOCAL, "x")
                 .handle((answer, failure) -> {
-                    client.close(); // This call must return on any thread.
+                    // This call must not hang, whichever thread runs the callback.
+                    client.close();
                     return "told";
                 });
         client.close();

@@ -98,7 +98,8 @@ class SecondBootstrapClientTest extends LeakChecked {
         second.change(88, 1, 2, 3);
         second.change(89, 1, 2);
         second.change(90, 1);
-        awaitRefusalsOfTheSecond(); // Until it reconnects, the client may not have seen these changes.
+        // The client might not learn of the three changes above until it reconnects.
+        awaitRefusalsOfTheSecond();
         assertThatThrownBy(() -> client.read(Consistency.LOCAL, "r", Duration.ofSeconds(2))
                         .join())
                 .hasCauseInstanceOf(PaxosException.Unavailable.class);

@@ -25,7 +25,8 @@ import java.util.function.Consumer;
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
  * ModelCluster}. The client runs only while the test runs {@link #loop}. Closing the client checks for leaks.
  */
-// A watch handles the results of its own calls. The class is public only for tests in other packages.
+// The ignored futures belong to a watch, which handles their results. The class is public only for tests in other
+// packages.
 @SuppressWarnings({"FutureReturnValueIgnored", "exports"})
 public final class SteppedClient implements AutoCloseable {
 

@@ -74,7 +74,7 @@ class TlsFilesTest {
         assertThat(read.flaw()).isNull();
     }
 
-    /** Members may trust the client's CA even if the client itself does not. */
+    /** The members might trust the CA that issued the client's certificate even if the client does not. */
     @Test
     void a_client_need_not_trust_its_own_certificate() throws IOException {
         Authority ofClients = new Authority("an authority for clients");

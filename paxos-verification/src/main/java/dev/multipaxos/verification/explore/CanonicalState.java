@@ -40,11 +40,11 @@ record CanonicalState(
         Disk disk,
         @Nullable Volatile memory) {
 
-    /** A node may still crash, or disks are slow, so the disk content matters. */
+    /** The disk content matters, because some node can still crash or because disks are slow. */
     static final int DISK = 1;
-    /** A node may still campaign, so it matters which rounds the nodes have seen. */
+    /** Some node can still campaign, so it matters which rounds the nodes have seen. */
     static final int CAMPAIGNS = 2;
-    /** The node may still receive a prepare, so its votes at all ballots matter. */
+    /** This node can still receive a prepare, so its votes at all ballots matter. */
     static final int PROMISES = 4;
 
     static final int ALL = DISK | CAMPAIGNS | PROMISES;
@@ -85,10 +85,9 @@ record CanonicalState(
     }
 
     /**
-     * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
-     * restart. Once the node can neither send a promise nor restart, such a vote is dropped. If its value is known to
-     * be chosen, the value is kept without the ballot. The disk's record that a slot is chosen matters only if the node
-     * can still restart.
+     * Removes irrelevant durable state. A vote below the promised ballot matters only if the node can still send a
+     * promise or restart. Otherwise the vote is dropped, except that a value that is known to be chosen is kept without
+     * its ballot. The disk's record that a slot is chosen matters only if the node can still restart.
      */
     private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
         boolean onDisk = (prospects & DISK) != 0;

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * first.
  *
  * <p>A state is a vector of numbers: the id of each node's state ({@link Local}), the nodes that campaigned in each
- * round, the crash count, each slot's chosen value, each slot's relevant votes, and the ids of the messages in flight
- * in ascending order.
+ * round, the crash count, each slot's chosen value, each slot's votes that can still matter, and the ids of the
+ * messages in flight in ascending order.
  */
 final class Explorer {
 
@@ -264,8 +264,8 @@ final class Explorer {
 
     /**
      * Returns whether stepping down must be explored as a separate step. Usually it need not be, because a leader that
-     * takes no further step is equivalent to one that has stepped down. The two are not equivalent if the leader may
-     * have to propose later. That can happen after it learns a chosen value, or after its sync completes.
+     * takes no further step is equivalent to one that has stepped down. The two are not equivalent if a later event can
+     * make the leader propose. That can happen after it learns a chosen value, or after its sync completes.
      */
     private boolean steppingDownMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();
@@ -294,7 +294,8 @@ final class Explorer {
         mover = node;
         fetchedFrom = from;
         long first = local(node).chosenUpTo + 1;
-        long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo; // ensures a single response
+        // Request only as many slots as one response covers.
+        long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo;
         CatchUpRequest request = new CatchUpRequest(first, last);
         Outcome asked = steps.outcome(local(from), messageTable.numberedMessage(node, from, request).id);
         check(

@@ -180,10 +180,11 @@ final class MessageTable {
 
     /**
      * Returns whether the receiver has already voted for an {@code Accept}, so that a duplicate would only make it
-     * repeat its response. If the receiver may still crash ({@code fragile}), a duplicate can have two further effects.
-     * First, the receiver may write its commit index to disk, because the commit index is written along with votes.
-     * Second, the receiver may send a vote that reached its disk but was not sent before a crash. For such a receiver,
-     * this method therefore also requires that all explored slots are recorded as chosen on the receiver's disk.
+     * repeat its response. If the receiver can still crash ({@code fragile}), a duplicate can have two further effects.
+     * First, the receiver might write its commit index to disk, because the commit index is written along with votes.
+     * Second, the receiver might send a vote that reached its disk but was not sent before a crash. For such a
+     * receiver, this method therefore also requires that all explored slots are recorded as chosen on the receiver's
+     * disk.
      */
     private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

@@ -84,7 +84,7 @@ public final class Callbacks {
         loopThread = Thread.currentThread();
     }
 
-    /** Queues a finished call. The caller must hold the lock on {@link #calls}. */
+    /** Queues a finished call. The caller must hold the {@link #calls} lock. */
     void add(PendingCall<?> call) {
         ended.add(call);
     }

@@ -22,7 +22,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * What a call asks for.
      *
      * @param freshness the freshness that a query requires; null for a command
-     * @param bookmark the caller's record of the last slot that it has seen; it is advanced when the result arrives
+     * @param bookmark records the last slot that the caller has seen; the call's result advances the bookmark
      * @param nearest whether the query should go to the nearest replica
      * @param known for a watch (a query that is repeated to report changes), the hash of the last result; otherwise 0
      */
@@ -71,7 +71,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     private long frame;
     /** Whether the call is in flight. If not, it must be sent or resent. */
     private boolean inFlight;
-    /** The number of submissions that were not refused. While this number is 0, the call cannot take effect. */
+    /** How often the call was sent without being refused. While this number is 0, the call cannot take effect. */
     private int submissions;
 
     /** The flow-control window that counts the call while it is in flight; otherwise null. */
@@ -132,7 +132,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return known != 0;
     }
 
-    /** {@return the id of the hosted group that sent a watch's earlier results; 0 if there is none} */
+    /** {@return the id of the group that sent this watch's earlier results; 0 if there is no such id} */
     public int watchedGroup() {
         Bookmark seen = request.bookmark();
         return isWatch() && seen != null ? seen.group() : 0;
@@ -192,8 +192,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     }
 
     /**
-     * {@return how long it has been since a member confirmed that this watch's result is current} The time counts from
-     * the first call of this method after that confirmation.
+     * {@return how long it has been since a member confirmed that this watch's result is current} After each
+     * confirmation, the clock starts only when this method is next called.
      */
     long unconfirmedNanos(long nowNanos) {
         if (!isUnconfirmed) {

@@ -32,7 +32,8 @@ final class ClientShutdown {
      * Waits until a thread has terminated.
      *
      * @param thread the thread to wait for
-     * @param called the thread that may be running application code and thereby blocking {@code thread}
+     * @param called the thread on which application code might be running. Such code can keep {@code thread} from
+     *     terminating
      */
     void await(Thread thread, Thread called) {
         boolean interrupted = false;

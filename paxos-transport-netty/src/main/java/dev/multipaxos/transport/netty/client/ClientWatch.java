@@ -42,7 +42,10 @@ public final class ClientWatch<R> implements Watch {
     private int failures; // consecutive failures
     private boolean warned; // since the last result
 
-    /** Creates a watch. {@code make} throws a {@link PaxosException} if the client is closed or overloaded. */
+    /**
+     * Creates a watch. The function {@code make} creates the call for each query, and throws a {@link PaxosException}
+     * if the client is closed or overloaded.
+     */
     public ClientWatch(
             Function<ClientCall.Request, ClientCall<R>> make,
             Consumer<ClientCall<R>> send,

@@ -50,7 +50,7 @@ public final class CommandCalls {
     /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
     private long renewalFrame;
 
-    /** Describes the full disk that caused the last frame to be refused. Empty if there was no such refusal. */
+    /** If the last refusal was due to a full disk, a description of that disk; otherwise empty. */
     private String diskFull = "";
 
     private @Nullable Runnable onSessionClosed;
@@ -315,8 +315,8 @@ public final class CommandCalls {
     }
 
     /**
-     * Handles the session's expiry. Commands that may have reached a slot fail. Commands that were never sent, or were
-     * refused every time, move to the next session.
+     * Handles the session's expiry. A command moves to the next session if it was never sent, or was refused every
+     * time. All other commands fail, because they might be in the log.
      */
     private void endSession() {
         resend = false;

@@ -52,7 +52,7 @@ public final class GroupClient {
         return commands;
     }
 
-    /** {@return the reads that are sent to the leader whenever there is one} */
+    /** {@return the reads that go to the leader, if the group has a leader} */
     public QueryCalls queries() {
         return queries;
     }
@@ -113,8 +113,9 @@ public final class GroupClient {
     }
 
     /**
-     * Sends the reads for the nearest replica to the leader instead. A watch's query then asks for an immediate
-     * response instead of waiting for a change, because the client would mistake that wait for an unresponsive leader.
+     * Takes the reads that were meant for the nearest replica, and queues them for the leader. A watch's query then
+     * asks for an immediate response instead of waiting for a change, because the client would mistake that wait for an
+     * unresponsive leader.
      */
     public void fallBackToLeader() {
         nearestReads.onLost();
@@ -215,7 +216,7 @@ public final class GroupClient {
     }
 
     /**
-     * {@return whether the leader is silent only because the client's flow control has kept every call from being sent}
+     * {@return whether the leader has nothing to respond to, because the client's flow control holds back all calls}
      */
     private boolean isHeldBack() {
         return !locator.isLocating()

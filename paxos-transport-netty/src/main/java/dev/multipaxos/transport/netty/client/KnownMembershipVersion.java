@@ -42,8 +42,8 @@ public final class KnownMembershipVersion {
     }
 
     /**
-     * Records the connected member's description of the membership. Returns whether this member can belong to the same
-     * cluster as the members that sent earlier descriptions.
+     * Records the connected member's description of the membership. Returns false if the description shows that this
+     * member is in a different cluster than the members that sent earlier descriptions.
      */
     public boolean onDescription(ClientMessage.Description description) {
         if (latest.first != 0 && description.firstChange() != 0 && description.firstChange() != latest.first) {

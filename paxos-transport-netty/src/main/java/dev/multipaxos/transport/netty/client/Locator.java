@@ -20,7 +20,7 @@ public interface Locator {
      */
     boolean findNearest(long now);
 
-    /** {@return whether a request for the leader's location is waiting for its response} */
+    /** {@return whether the locator has asked where the leader is, and is waiting for the response} */
     default boolean isLocating() {
         return false;
     }

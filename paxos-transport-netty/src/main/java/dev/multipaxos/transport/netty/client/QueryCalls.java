@@ -123,7 +123,7 @@ public final class QueryCalls {
         return false;
     }
 
-    /** {@return whether any query is still on its first attempt and has used up half of the time until its deadline} */
+    /** {@return whether any query is halfway to its deadline and still on its first attempt} */
     public boolean isHalfOver(long now) {
         return inFlight.values().stream()
                 .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);

@@ -5,7 +5,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the bytes of the large responses that a client expects from all its groups together. A server disconnects a
+ * Limits the total size of the large responses that a client is waiting for, across all groups. A server disconnects a
  * client whose responses overflow its queues. A {@link ResponseWindow} limits the commands or the queries of one group,
  * and reserves bytes here for their responses. If the budget is used up, the windows wait, and later resume sending in
  * turn. Guarded by the lock on the client's calls.
@@ -17,8 +17,8 @@ final class ResponseBudget {
     private static final long LIMIT_MIN = 256 << 10;
 
     /**
-     * After a lost connection has lowered the limit, the limit grows by one byte for every n bytes of large responses
-     * received, where n is this constant.
+     * A lost connection lowers the limit. Each large response then raises the limit again, by the response's size
+     * divided by this constant.
      */
     private static final int RECOVERY_DIVISOR = 64;
 

@@ -30,13 +30,13 @@ final class ResponseWindow {
     private static final int SUSPICION_FACTOR = 8;
 
     /**
-     * Calls that get no response stop counting as in flight after this time, if the client receives no large responses
-     * for any group.
+     * The window stops counting its calls as in flight if, for this long, the window gets no response and the whole
+     * client gets no large response.
      */
     private static final long STALL_NANOS = 250_000_000;
 
     /**
-     * Replaces {@link #STALL_NANOS} while the client receives other large responses. This time is longer, because the
+     * Replaces {@link #STALL_NANOS} while other windows receive large responses. This time is longer, because the
      * missing responses may be queued after the large ones.
      */
     private static final long STALL_NANOS_MAX = 2_000_000_000;
@@ -56,7 +56,8 @@ final class ResponseWindow {
     private int seenLostConnections;
     private long seenLargeResponses;
     private boolean hasProgressed;
-    private boolean isStalled; // Until the next response, only one call at a time may use the budget.
+    // Set from a stall until the next response. While it is set, only one call at a time can use the budget.
+    private boolean isStalled;
     private long progressNanos;
     private long clientProgressNanos;
 

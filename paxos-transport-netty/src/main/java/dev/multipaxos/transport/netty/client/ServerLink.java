@@ -31,7 +31,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     /** Receives the link's events. After each event, the link makes the {@link ClientRuntime} send the queued calls. */
     public interface User {
-        /** Called when a new connection is ready. Only a request for the membership has been queued on it. */
+        /** Called when a new connection is ready. Its queue holds at most a request for the member list. */
         void onConnected();
 
         /** Called when a backoff pause ends and frames can be sent again. */
@@ -75,7 +75,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     /** The most recently opened connection, whether or not its handshake has completed; null after it is closed. */
     private @Nullable ServerConnection opened;
-    /** The connection in {@link #opened}, from the end of its handshake until it is lost or abandoned. */
+    /** Set to {@link #opened} when the handshake completes, and cleared when the connection is lost or abandoned. */
     private @Nullable ServerConnection admitted;
 
     private int node;

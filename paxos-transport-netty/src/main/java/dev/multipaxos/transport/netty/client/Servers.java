@@ -124,8 +124,8 @@ public final class Servers {
     }
 
     /**
-     * Records a failure and returns the backoff: zero after the first failure, then growing up to {@link
-     * #PAUSE_NANOS_MAX}. The backoff stays short if the leader is known.
+     * Records a failure and returns the backoff: zero after the first failure, then growing up to
+     * {@link #PAUSE_NANOS_MAX}. If the leader is known, the maximum is {@link #PAUSE_NANOS_MIN} instead.
      */
     long pauseNanos() {
         int before = failures++;

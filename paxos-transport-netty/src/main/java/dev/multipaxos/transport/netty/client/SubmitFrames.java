@@ -7,10 +7,13 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Arrays;
 
-/** Assembles a client's frames in one reused array, which the write queue copies. Owned by the client's event loop. */
+/**
+ * Assembles a client's frames (network messages) in one reused array, which the write queue copies. Owned by the
+ * client's event loop.
+ */
 public final class SubmitFrames {
 
-    /** The size at which a frame is finished. More commands in one frame would delay the first of them. */
+    /** A frame takes no further commands beyond this size, because a larger frame would delay its first command. */
     private static final int COMMANDS_BYTES_MAX = 256 * 1024;
     /** A generous upper bound for the bytes of a frame other than its commands. */
     private static final int HEAD_BYTES_MAX = 1_024;

@@ -104,7 +104,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     /** Called when the peer closes the connection with a reason. */
     public abstract void onRefused(String reason);
 
-    /** Handles a data frame, after both sides were admitted. */
+    /** Handles a data frame. Called only after the handshake. */
     public abstract void onData(Bytes frame) throws FrameException;
 
     /** Called after all available frames have been delivered. */
@@ -164,8 +164,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         closing(context.channel());
         ChannelFuture written =
                 context.writeAndFlush(Frame.encode(context.alloc(), Frame.REFUSED, Bytes.utf8(clipped(reason))));
-        // Do not close an outbound TLS connection here. The peer may still be in its TLS handshake, and a close could
-        // then make it discard the refusal.
+        // Do not close an outbound TLS connection here. The peer may still be in its TLS handshake, and could discard
+        // the refusal if the connection closes at that point.
         if (!isOutboundTls) {
             written.addListener(ChannelFutureListener.CLOSE);
         }
@@ -188,8 +188,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Limits the time for the final writes to the handshake timeout. Otherwise a peer that does not read could
-     * delay the close indefinitely.
+     * Gives the final writes a timeout, which is as long as the handshake timeout. Otherwise a peer that does not read
+     * could delay the close indefinitely.
      */
     private void closing(Channel channel) {
         closing = true;
@@ -283,7 +283,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                         handshakeDeadline.toMillis(),
                         TimeUnit.MILLISECONDS);
         long millis = pingInterval.toMillis();
-        intervals = context.executor() // With a fixed delay, a process pause of any length counts as one interval.
+        // Use a fixed delay, not a fixed rate, so that a process pause of any length counts as one interval.
+        intervals = context.executor()
                 .scheduleWithFixedDelay(() -> onInterval(context), millis, millis, TimeUnit.MILLISECONDS);
         if (certificates == null) {
             onOpen(context);
@@ -381,8 +382,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                 || cause instanceof NotYetConnectedException) { // With epoll, this means that the connect failed.
             LOG.debug("connection with {} broke: {}", remote, cause.toString());
         } else {
-            // Running out of memory stops the node. The JVM also throws OutOfMemoryError if it cannot start a thread,
-            // but that is no reason to stop.
+            // onOutOfMemory can stop the node. Do not call it if the JVM threw the error only because a thread could
+            // not be started.
             if (cause instanceof OutOfMemoryError error
                     && !String.valueOf(error.getMessage()).contains("native thread")) {
                 onOutOfMemory(error);

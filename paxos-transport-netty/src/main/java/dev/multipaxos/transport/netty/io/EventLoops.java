@@ -95,8 +95,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * {@return the current time on the clock that these loops use for scheduling, in nanoseconds from an arbitrary
-     * origin}
+     * {@return the time on the loops' scheduling clock, in nanoseconds from an arbitrary origin}
      */
     public long nanoTime() {
         return clock.getAsLong();

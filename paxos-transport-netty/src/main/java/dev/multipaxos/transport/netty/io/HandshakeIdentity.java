@@ -18,7 +18,8 @@ public final class HandshakeIdentity {
         try {
             return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
         } catch (WireException e) {
-            return 0; // the layer above will either reject this hello, or decode it and report the node id
+            // The layer above decides whether to reject a hello that this class cannot read.
+            return 0;
         }
     }
 }

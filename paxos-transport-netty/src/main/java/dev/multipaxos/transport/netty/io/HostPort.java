@@ -7,8 +7,7 @@ import java.util.Locale;
 /**
  * A network address whose host name is not yet resolved.
  *
- * @param host a name or a literal address, both in lower case; an IPv6 literal has no brackets and keeps its zone, if
- *     any
+ * @param host the name or literal address, in lower case. An IPv6 literal has no brackets and keeps its zone, if any
  * @param port 0 to 65,535; 0 is valid only for binding
  */
 public record HostPort(String host, int port) {

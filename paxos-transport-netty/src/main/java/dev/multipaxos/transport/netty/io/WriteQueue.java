@@ -8,9 +8,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound queue of one connection. The frames that are offered between two flushes are called a turn. Each frame
- * is copied once, into a buffer that collects the frames of the current turn. A flush passes that buffer to the event
- * loop, so a turn costs one thread handoff and one system call, however many frames it has.
+ * The outbound queue of one connection. A <em>turn</em> consists of the frames that are queued between two flushes.
+ * Each frame is copied once, into a buffer that collects the frames of the current turn. A flush passes that buffer to
+ * the event loop, so a turn costs one thread handoff and one system call, however many frames it has.
  *
  * All methods except {@link #connected} and {@link #disconnected} are called by one thread at a time.
  */
@@ -33,7 +33,7 @@ public final class WriteQueue {
 
     private final long bytesMax;
     private final CRC32C crc = new CRC32C();
-    /** The size of the frames that are queued but not yet written, in {@link #pending} or in the event loop. */
+    /** The total size of the unwritten frames, whether they wait in {@link #pending} or in the event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
     private volatile @Nullable Channel channel;

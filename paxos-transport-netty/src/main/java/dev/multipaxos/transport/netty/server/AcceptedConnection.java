@@ -126,8 +126,8 @@ public final class AcceptedConnection extends Connection {
     }
 
     /**
-     * Closes the connection immediately. No frame is delivered after the event loop has run the close. May be called
-     * from any thread.
+     * Makes the event loop close the connection without waiting for queued writes. No frame is delivered after that
+     * close. May be called from any thread.
      */
     public void drop() {
         channel.eventLoop().execute(() -> closeNow(channel));

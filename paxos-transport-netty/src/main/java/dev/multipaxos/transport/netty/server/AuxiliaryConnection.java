@@ -35,7 +35,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
      * @param address the node's address
      * @param hello the frame kind of the link's hello (handshake frame), which tells the node the link's purpose
      * @param queuedBytesMax the maximum number of bytes queued for sending
-     * @param nodeIsWanted returns whether the node should be connected at all
+     * @param nodeIsWanted returns whether the transport still wants any connection to the node
      */
     AuxiliaryConnection(
             PeerLink.Shared shared,

@@ -46,7 +46,7 @@ public final class PeerLink {
      * reasons are logged every time.
      */
     private static final int REASONS_MAX = 16;
-    /** A connection is stable once it has lasted this many times the initial backoff. */
+    /** A connection counts as stable if its lifetime reaches the initial backoff multiplied by this factor. */
     private static final int STABLE_FACTOR = 4;
 
     /** The resources that the links of one transport share. */
@@ -269,9 +269,10 @@ public final class PeerLink {
     }
 
     /**
-     * {@return whether the last connection lasted long enough to reset the backoff} The threshold is short. Otherwise,
-     * a network that breaks the connection every second would raise the backoff above the election timeout, and the
-     * followers would depose a healthy leader. A peer that closes every connection at once still raises the backoff.
+     * {@return whether the last connection lasted long enough to reset the backoff} The required time is short. If it
+     * were long, a network that breaks the connection every second would raise the backoff above the election timeout,
+     * and the followers would depose a healthy leader. A peer that closes every connection at once still raises the
+     * backoff.
      */
     private boolean wasStable() {
         long threshold = Math.min(

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection on which a node or an operator sends requests to an address, acting as a client. If a name resolves to
- * several addresses, each is tried until one accepts the connection.
+ * A connection that a node or an operator opens as a client, in order to send requests. If a name resolves to several
+ * addresses, each is tried until one accepts the connection.
  *
  * <p>Owned by one event loop.
  */
@@ -253,7 +253,8 @@ public final class RequestLink implements Link {
             try {
                 return HelloCodec.decode(theirs) instanceof Hello.Refusal refusal ? refusal.reason() : null;
             } catch (WireException e) {
-                return null; // the response will identify the remote side
+                // A hello that cannot be decoded does not count as a refusal.
+                return null;
             }
         }
 

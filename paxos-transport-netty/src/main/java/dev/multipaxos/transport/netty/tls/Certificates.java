@@ -79,8 +79,8 @@ public final class Certificates implements AutoCloseable {
     }
 
     /**
-     * {@return the status of the certificates} The status lists the certificates in use, and any problem that would
-     * keep the files from working after a restart. This method does not block.
+     * {@return the status of the certificates} The status lists the certificates in use, and any problem that a restart
+     * with the current files would run into. This method does not block.
      */
     public CertificateStatus status() {
         return status;
@@ -108,7 +108,7 @@ public final class Certificates implements AutoCloseable {
                 certificates, problem.isEmpty() && datesAreValid && peers != null ? peers.problem() : problem);
     }
 
-    /** Sets the probe that checks the peers after each reload. */
+    /** Sets the probe that checks, after each reload, that new connections to the peers still work. */
     public void checkPeersWith(ReconnectProbe peers) {
         probe = peers;
     }

@@ -34,8 +34,8 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
      * Builds the chain from a bundle in any order. Roots, unrelated certificates and superseded certificates are left
      * out.
      *
-     * @param own a certificate for the key; if the bundle contains a renewed version of this certificate, that version
-     *     is used instead
+     * @param own a certificate that belongs to {@code key}; if the bundle contains a renewed version of this
+     *     certificate, that version is used instead
      */
     static Credentials of(
             PrivateKey key, X509Certificate own, List<X509Certificate> bundle, List<X509Certificate> authorities) {

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 
-/** Warns once a day about certificates that have expired or expire within 30 days. Used by one thread at a time. */
+/**
+ * Warns once a day about certificates that have expired or will expire within 30 days. Used by one thread at a time.
+ */
 final class ExpiryWarnings {
 
     private static final Duration AHEAD = Duration.ofDays(30);
@@ -21,7 +23,7 @@ final class ExpiryWarnings {
         this.log = log;
     }
 
-    /** Resets the daily limit after new certificates were loaded. */
+    /** Allows another warning on the same day. Called after new certificates were loaded. */
     void reset() {
         silentUntil = Instant.MIN;
     }

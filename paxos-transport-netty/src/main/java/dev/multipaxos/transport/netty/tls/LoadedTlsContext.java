@@ -71,7 +71,7 @@ public record LoadedTlsContext(
     /**
      * {@return why peers would reject this process's certificate; null if no reason is detectable locally} All members
      * trust the same CAs, so a node's chain is fully validated. A client's certificate may come from a CA that the
-     * client itself does not trust, so only its dates are checked.
+     * client itself does not trust, so only the certificate's dates are checked.
      */
     public @Nullable String flaw() {
         if (names.isMember()) {

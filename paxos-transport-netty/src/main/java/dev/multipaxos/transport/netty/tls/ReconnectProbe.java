@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 
 /**
  * After the TLS files are reloaded, checks that this node can still open a new connection to each connected peer. A
- * peer may not trust the new certificate, or this node may no longer trust the peer. Existing connections keep their
- * old certificates, so without this check such a problem would be noticed only at the next restart. Thread-safe.
+ * peer might not trust the new certificate, or this node might no longer trust the peer. Existing connections keep
+ * their old certificates, so without this check such a problem would be noticed only at the next restart. Thread-safe.
  */
 public final class ReconnectProbe {
 

@@ -189,8 +189,8 @@ class ClientChangeTest extends LeakChecked {
     }
 
     /**
-     * The leader does not change until it stops, so the client is never redirected. The client can learn of the new
-     * members only from the leader's notification of the change.
+     * The old leader stops without ever redirecting the client. The client can learn of the new members only from the
+     * leader's notification of the change.
      */
     @Test
     void a_client_finds_the_new_members_after_all_its_servers_were_replaced() throws Exception {

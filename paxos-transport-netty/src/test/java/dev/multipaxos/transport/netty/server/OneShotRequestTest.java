@@ -112,7 +112,8 @@ class OneShotRequestTest extends LeakChecked {
     @Test
     void a_request_fails_if_the_connection_is_refused() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
-            port.close(); // Only now, so that the node cannot be assigned the same port.
+            // Close the port after the node has started, so that the node cannot be assigned the same port.
+            port.close();
             ask(node);
             assertThat(outcomes.await())
                     .startsWith(address + ": it cannot be reached: ")

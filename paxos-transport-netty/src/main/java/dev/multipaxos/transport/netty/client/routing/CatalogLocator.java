@@ -19,17 +19,17 @@ import java.util.function.Function;
 
 /**
  * Looks up the hosts of a named group in the catalog (the metadata group that lists all groups), and routes calls to
- * that group's leader. When the leader is unknown, the client sends a locate request to one host after another. Frames
- * address the group by its id, not its name, and the client drops the session when the id changes. A request to one
- * group therefore never reaches a later group of the same name. Owned by one event loop.
+ * that group's leader. When the leader is unknown, the client asks one host after another where the group runs (a
+ * locate request). Messages address the group by its id, not its name, and the client drops the session when the id
+ * changes. A request to one group therefore never reaches a later group of the same name. Owned by one event loop.
  */
 final class CatalogLocator implements Locator, Route {
     private static final long PAUSE_NANOS_MIN = 10_000_000;
     private static final long PAUSE_NANOS_MAX = 320_000_000;
 
     /**
-     * Every n-th locate request goes to a random host, where n is this constant. Asking only the group's last known
-     * hosts is not enough: a partition may have cut them off, leaving their information out of date.
+     * One in this many locate requests goes to a random host. Asking only the group's last known hosts is not enough: a
+     * partition may have cut them off, leaving their information out of date.
      */
     private static final int ANY_HOST_EVERY = 5;
 
@@ -120,10 +120,9 @@ final class CatalogLocator implements Locator, Route {
     }
 
     /**
-     * Selects the host for a locate request. A host that has just refused a call is asked first. If that host also
-     * refuses the other calls in flight, those refusals then arrive before the locate response. That response may make
-     * those calls fail, for example because the group was removed. Having seen the refusals, the client can then report
-     * that the calls were not executed.
+     * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
+     * of the other calls in flight arrive before the locate response. If the response then makes those calls fail, for
+     * example because the group was removed, the client knows that they were not executed.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {
@@ -387,8 +386,8 @@ final class CatalogLocator implements Locator, Route {
     }
 
     /**
-     * Releases this object if it has been idle long enough, and returns whether it did. A released object must receive
-     * no further calls.
+     * Ends this locator if it has been idle long enough, and returns whether it did. An ended locator must not be used
+     * again.
      */
     boolean endIfIdle(long now) {
         boolean isIdle = !calls.isBusy() && calls.silentNanos(now) > connector.idleNanos() && nearest.isIdle(now);

@@ -74,8 +74,7 @@ public final class HostCluster implements ClientRuntime.Cluster {
     }
 
     /**
-     * Passes the responses of group {@code to} to the locator from now on, instead of those of group {@code from}. The
-     * id 0 stands for no group.
+     * Changes the group id under which a locator receives responses. The id 0 stands for no group.
      */
     void changeId(CatalogLocator group, int from, int to) {
         byId.remove(from);
@@ -117,8 +116,8 @@ public final class HostCluster implements ClientRuntime.Cluster {
     }
 
     /**
-     * {@return a human-readable reason why the given host is not connected} For host 0, the result explains why no host
-     * at all is connected.
+     * {@return a human-readable reason why the given host is not connected} If {@code host} is 0, the result explains
+     * why no host at all is connected.
      */
     String lastError(int host) {
         Link to = host == 0 ? discoveryLink : links.get(host);

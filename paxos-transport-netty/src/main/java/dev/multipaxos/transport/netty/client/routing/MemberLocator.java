@@ -138,7 +138,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
             nearest.failed("it did not respond to a read, and may be lagging");
         }
         // Leave a member that cannot handle the pending membership calls. That is unnecessary while a command or query
-        // needs the leader, because the command or query redirects the client to the leader anyway.
+        // needs the leader, because the client is then redirected to the leader anyway.
         if (!membershipCalls.isEmpty() && !leader.knowsChanges() && !calls.needsLeader()) {
             leader.leave("it does not support membership changes");
         }

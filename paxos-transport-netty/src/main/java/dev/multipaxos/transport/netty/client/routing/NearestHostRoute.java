@@ -71,7 +71,7 @@ final class NearestHostRoute implements Route {
         return raceNumber != 0;
     }
 
-    /** {@return whether no read has been served for the idle time} */
+    /** {@return whether no read has been served for {@link Connector#idleNanos}} */
     boolean isIdle(long now) {
         return host == 0 || now - racedNanos > connector.idleNanos() + RACE_EVERY_NANOS;
     }
@@ -174,8 +174,9 @@ final class NearestHostRoute implements Route {
         }
         boolean isServed = result.status() == ClientMessage.Status.OK;
         if (isServed && result.slot() == 0 && !read.terms(hostedGroup()).isOfLevelReads()) {
-            // The host has executed no slot. The group may be moving to this host, and the group's state may not have
-            // arrived yet. Reads with a freshness requirement have already waited for the state.
+            // Discard the result, because the host has executed no slot. The group may be moving to this host, and the
+            // group's state may not have arrived yet. A read with a freshness requirement is not affected, because it
+            // waits for the state.
             forgetHost();
             giveUp();
             return true;
