@@ -43,7 +43,7 @@ public interface RangeStore {
         Bytes get(Bytes key);
 
         /**
-         * Reads consecutive rows. The store should return fewer rows than requested if they are large.
+         * Reads consecutive rows. If the rows are large, the store should return fewer than requested.
          *
          * @param from the lowest key, inclusive
          * @param to the highest key, exclusive
@@ -80,7 +80,7 @@ public interface RangeStore {
         void delete(Bytes from, Bytes to);
 
         /**
-         * Reports that most rows between two keys were deleted, so that the store can free their space in the
+         * Tells the store that most rows between two keys were deleted, so that it can free their space in the
          * background.
          *
          * @param from the lowest key, inclusive

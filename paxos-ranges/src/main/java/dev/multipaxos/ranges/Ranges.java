@@ -124,9 +124,9 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Runs a transaction like {@link #transact}, but without blocking. The transaction commits when the stage that the
-     * function returns has completed. The function and all dependent stages may run on the client's threads, so they
-     * must be fast and must not block.
+     * Runs a transaction like {@link #transact}, but without blocking. The function returns a stage, and the
+     * transaction commits when that stage completes. The function and all dependent stages may run on the client's
+     * threads, so they must be fast and must not block.
      *
      * @param work the function to run; it may run several times
      * @param <T> the result type
@@ -146,8 +146,8 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Rejects calls that bypass the current transaction. Such a write would be repeated with each attempt, and such a
-     * read would not be checked for conflicts.
+     * Rejects reads and writes that bypass the current transaction. The writes would be repeated with each attempt, and
+     * the reads would not be checked for conflicts.
      */
     void checkOutsideTransaction() {
         if (isInTransaction.get()) {
@@ -196,7 +196,7 @@ public final class Ranges implements AutoCloseable {
      * @param work the function to run; it may read for up to 60 s
      * @param <T> the result type
      * @return the function's result
-     * @throws RangesException.TooOld if the function exceeds that time, or 32 MiB of a range are overwritten meanwhile
+     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
      */
     public <T extends @Nullable Object> T view(Function<? super View, ? extends T> work) {
         return view(client.view(), work);
@@ -204,14 +204,14 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Reads a consistent, possibly stale snapshot of all ranges. Each range is read from its nearest replica. The
-     * snapshot may lack this client's own writes. With {@link IntervalClock#hybrid}, the snapshot's actual age may
-     * differ from its computed age by as much as the clock skew between the hosts.
+     * snapshot may lack this client's own writes. With {@link IntervalClock#hybrid}, the snapshot's age is accurate
+     * only to within the clock skew between the hosts.
      *
      * @param maxAge the maximum staleness, capped at 30 s
      * @param work the function to run; it may read until the snapshot is 60 s old
      * @param <T> the result type
      * @return the function's result
-     * @throws RangesException.TooOld if the function exceeds that time, or 32 MiB of a range are overwritten meanwhile
+     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
      * @throws IllegalArgumentException if the age is negative
      */
     public <T extends @Nullable Object> T view(Duration maxAge, Function<? super View, ? extends T> work) {
@@ -375,8 +375,8 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Sets the timeout for one request, which is also how long a transaction or read keeps retrying. The default is
-         * 10 s. With a timeout below 3 s, a call may give up before the locks of a crashed client's transaction have
-         * expired.
+         * 10 s. If another client crashes during a commit, its locks remain until they expire. A call that waits for
+         * those locks might give up too early if the timeout is below 3 s.
          *
          * @param deadline the timeout; positive
          * @return this

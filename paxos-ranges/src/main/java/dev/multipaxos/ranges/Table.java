@@ -65,7 +65,7 @@ public final class Table<K, V> {
         this.cache = cache;
     }
 
-    /** Names are compared exactly, so invisible characters are rejected. */
+    /** Rejects invisible characters, because two names that look the same would otherwise be different tables. */
     private static String checkName(String name) {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {
@@ -195,8 +195,8 @@ public final class Table<K, V> {
     }
 
     /**
-     * Buffers a transaction's {@code require} or {@code add} on a key. The key's range evaluates the operation, so the
-     * table must encode its values in the format that ranges expect, that of {@code Codec.int64()}.
+     * Buffers a transaction's {@code require} or {@code add} on a key. The range that stores the key evaluates the
+     * operation. Ranges expect the format of {@code Codec.int64()}, so the table's values must have that format.
      */
     static <K> void update(Attempt attempt, Table<K, Long> table, K key, CounterStep.Builder step) {
         if (!table.hasInt64Values) {

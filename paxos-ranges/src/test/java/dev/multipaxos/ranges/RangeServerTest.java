@@ -202,7 +202,8 @@ class RangeServerTest {
             servers.get(1).host().remove("ranges/1").join();
             servers.stop(1, 2, 3);
             servers.start(1, 2, 3);
-            servers.client.split(table, "x"); // A split succeeds only after a server has run its bootstrap step.
+            // Once this split succeeds, a server has run the bootstrap step, which must not recreate the first range.
+            servers.client.split(table, "x");
             Servers.await(
                     "host 1 knows the new range",
                     () -> servers.get(1).host().names().contains("ranges/3"));

@@ -34,7 +34,8 @@ final class DeferredEndpoint implements Endpoint {
 
     private Endpoint await() {
         if (!started.isDone()) {
-            // The read waits for the node to start. If the deadline passes first, its exception states the cause.
+            // The read waits for the node to start. If the deadline passes first, the read throws an exception that
+            // states the cause.
             Futures.await(node.read(Consistency.LOCAL, () -> true));
         }
         return Futures.await(started);

@@ -54,14 +54,14 @@ public final class SqlDataSource implements DataSource {
     }
 
     /**
-     * Accepts the user that containers set on every data source.
+     * Accepts the user name that application servers set on every data source.
      *
      * @param user ignored
      */
     public void setUser(@Nullable String user) {}
 
     /**
-     * Accepts the password that containers set on every data source.
+     * Accepts the password that application servers set on every data source.
      *
      * @param password ignored
      */

@@ -67,9 +67,10 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs an atomic transaction. The function runs on the calling thread, and its statements run on the leader. From
-     * its first statement until it returns, the transaction holds the database's only write lock. If the leader changes
-     * meanwhile and the results that the function has seen are no longer valid, the function runs again.
+     * Runs an atomic transaction. The function runs on the calling thread, and its statements run on the leader. The
+     * transaction takes the database's only write lock at its first statement, and holds the lock until the function
+     * returns. If the leader changes meanwhile and the results that the function has seen are no longer valid, the
+     * function runs again.
      *
      * @param transaction reads and writes the database; it may run several times
      * @param <T> the result type
@@ -188,8 +189,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Writes the database in a backup to a plain SQLite file, like {@link #exportDatabase}. No cluster needs to run.
-     * The backup is replayed in a temporary directory beside the file.
+     * Converts a backup to a plain SQLite file, like {@link #exportDatabase}. No cluster needs to run. The backup is
+     * replayed in a temporary directory beside the file.
      *
      * @param backup the backup of a SQL database, which the caller closes
      * @param file the file to create
@@ -206,8 +207,8 @@ public final class SqlDatabase implements AutoCloseable {
      *
      * @param backup the backup of a SQL database, which the caller closes
      * @param file the file to create
-     * @param settings configures the temporary member that replays the backup. It must set the cluster's group and size
-     *     limits; {@code Limits.alpha} must keep its default
+     * @param settings configures the temporary member that replays the backup. It must set the cluster's group id and
+     *     its size limits; {@code Limits.alpha} must keep its default
      * @throws IOException if the backup is incomplete or cannot be replayed, or the file already exists or cannot be
      *     written
      */
@@ -274,7 +275,7 @@ public final class SqlDatabase implements AutoCloseable {
         /**
          * Configures this node as an initial member, like {@link PaxosNode.Builder#member}.
          * @param id this member's id
-         * @param founders all initial members, including this one; it must be identical on all of them
+         * @param founders all initial members, including this one; every initial member must pass the same value
          * @return this
          */
         public Builder member(int id, Membership founders) {

@@ -77,8 +77,8 @@ final class Transactions {
             try {
                 result = sql.run(transaction);
             } catch (Exception e) {
-                // The function may have thrown because of data that it has read. Rethrow the exception only if that
-                // data was committed, and otherwise run the function again.
+                // The function may have thrown because it read data that was not committed yet. Rethrow the exception
+                // only once all the data that it read is committed, and otherwise run the function again.
                 if (confirmsReads(session, e) && !sql.hasConflict()) {
                     throw e;
                 }

@@ -230,9 +230,9 @@ public final class Attempt implements Source {
     /**
      * {@return the operations to commit} Normally the ranges evaluate the updates. In two cases, this client reads the
      * keys and evaluates the updates itself. The first case is that some host does not support format 2 of the
-     * requests, which added updates. The second case is a read-only transaction, whose checks must all see one moment;
-     * different ranges would run them at different moments. In both cases, the future fails with {@link
-     * CheckFailedException} if an update fails.
+     * requests, which added updates. The second case is a read-only transaction. Its {@code require} checks must all
+     * see the data of one moment, but different ranges would run them at different moments. In both cases, the future
+     * fails with {@link CheckFailedException} if an update fails.
      */
     CompletableFuture<Operations> operations() {
         Operations all = copy();

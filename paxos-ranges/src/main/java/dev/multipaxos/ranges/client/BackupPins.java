@@ -40,7 +40,7 @@ public final class BackupPins {
 
     private static final Duration FORMAT_WAIT = Duration.ofSeconds(15);
 
-    /** A range, and keys that it has or is about to receive. */
+    /** A range and a span of keys. The range owns the span, or is about to receive it. */
     private record Owner(int range, Span keys) {}
 
     /** The last command for a range, which either pins or releases it. */
@@ -53,8 +53,8 @@ public final class BackupPins {
     private final Map<Integer, Long> overwrittenBytes = new ConcurrentHashMap<>();
 
     /**
-     * 0 until the timestamp is chosen. Until then, each pin uses the current value of its range's clock, from which the
-     * range assigns timestamps.
+     * The backup's timestamp, or 0 until it is chosen. Each range assigns timestamps from its own clock. While this
+     * field is 0, a new pin takes the current value of that clock as its timestamp.
      */
     private volatile long timestamp;
 
@@ -88,8 +88,8 @@ public final class BackupPins {
 
     /**
      * Pins all ranges, and then chooses the backup's timestamp, which is the highest clock value that any range has
-     * reported. No pin has a higher timestamp, and neither does any commit that was acknowledged before this call. This
-     * is true even if the hosts' clocks are wrong.
+     * reported. The pins therefore keep the data at that timestamp readable, and the backup includes every commit that
+     * was acknowledged before this call. Both hold even if the hosts' clocks are wrong.
      *
      * @return the ranges with their spans of keys, in key order
      */
@@ -127,7 +127,8 @@ public final class BackupPins {
 
     /**
      * {@return the ranges that have or will receive keys, but were not pinned yet} A split or merge normally copies the
-     * pins along with the keys. However, it may have copied the last keys before the source range was pinned.
+     * pins along with the keys. However, the receiving range gets no pin if the copying ended before the source range
+     * was pinned.
      */
     private synchronized List<Integer> rangesWithoutPin() {
         return owners.stream()

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Combines concurrent requests to one range into batches. A request is sent at once if few others are in flight.
- * Otherwise it waits for their responses, but only for a few milliseconds. Thread-safe.
+ * Otherwise the request waits for responses to those others, but for at most a few milliseconds. Thread-safe.
  */
 public final class BatchingGroups implements Groups {
 

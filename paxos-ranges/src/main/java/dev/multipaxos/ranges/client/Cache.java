@@ -29,8 +29,8 @@ public final class Cache {
         final SharedCall<Void> asking = new SharedCall<>();
 
         /**
-         * The cached values reflect every change acknowledged before this time, and every change whose timestamp is at
-         * or below {@code since}.
+         * The cached values reflect every change acknowledged before {@code confirmedNanos}, and every change whose
+         * timestamp is at or below {@code since}.
          */
         long confirmedNanos;
 

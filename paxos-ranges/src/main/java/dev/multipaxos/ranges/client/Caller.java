@@ -78,9 +78,10 @@ public final class Caller {
     }
 
     /**
-     * Reports the highest known range clock to the directory. New clients start their views (snapshot reads) at the
-     * reported value. Otherwise they might pick a timestamp so low that a range has already discarded its versions.
-     * Normally the report is sent only occasionally. While the clock is ahead of real time, it is sent often.
+     * Reports to the directory the highest clock value that this caller has seen. New clients start their views
+     * (snapshot reads) at the reported value. Otherwise they might pick a timestamp that is too old for some range to
+     * read. Normally the report is sent only occasionally. While the value is ahead of real time, the report is sent
+     * often.
      */
     public CompletableFuture<?> reportClock() {
         return read(

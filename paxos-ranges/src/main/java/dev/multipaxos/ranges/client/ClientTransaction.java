@@ -36,7 +36,8 @@ public final class ClientTransaction {
     private int conflicts;
     private volatile @Nullable KeyReservation reservation;
     private volatile boolean hasEnded;
-    private long newestRead; // the highest timestamp of the versions on which the outcome depends
+    // The transaction's result depends on versions of keys. This is the highest timestamp of those versions.
+    private long newestRead;
     private long timestamp;
 
     ClientTransaction(RangeClient client) {

@@ -145,8 +145,8 @@ final class Commit {
     }
 
     /**
-     * Checks a read-only transaction. The check runs after the last read. If every read is still valid at the check,
-     * all reads were valid at the time of the last read (R10).
+     * Checks a read-only transaction. The check runs after the last read. If no key has changed since it was read, then
+     * all the values were current at the moment of the last read (R10).
      */
     private CompletableFuture<Outcome> check() {
         List<CompletableFuture<Outcome>> checks = new ArrayList<>();
@@ -261,8 +261,8 @@ final class Commit {
     }
 
     /**
-     * Converts the failure of a command that by itself could not have committed the transaction. The returned exception
-     * never reports an unknown outcome, so the caller knows that nothing was written.
+     * Converts the failure of a command such as a prepare, which commits nothing even if it was executed. The returned
+     * exception never reports an unknown outcome, so the caller knows that nothing was written.
      */
     static RuntimeException notCommitted(Throwable failure) {
         Throwable cause = Futures.cause(failure);

@@ -22,8 +22,8 @@ final class KeyReservation {
 
     private static final long RENEW_NANOS = 1_000_000_000;
 
-    // A waiting transaction polls its place in the queue. The pause between two polls is a duration within these
-    // limits, multiplied by the number of transactions that are ahead in the queue.
+    // A waiting transaction polls its place in the queue. Between two polls, it pauses for some time per transaction
+    // that is ahead of it. These constants bound that time.
     private static final long POLL_NANOS_MIN = 200_000;
     private static final long POLL_NANOS_MAX = 5_000_000;
 

@@ -94,7 +94,7 @@ public final class RangeAdmin {
         return change(command, key, new RetryBackoff(caller.groups, deadline), false);
     }
 
-    /** {@return the transfers (splits and merges) in progress, as far as they fit into one response} */
+    /** {@return the transfers (splits and merges) in progress; only as many as fit into one response} */
     CompletableFuture<List<Transfer>> transfers() {
         return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance()))
                 .thenApply(Answer::getTransfersList);

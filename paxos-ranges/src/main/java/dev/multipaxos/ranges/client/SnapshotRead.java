@@ -120,8 +120,8 @@ public final class SnapshotRead implements Source {
     }
 
     /**
-     * Lowers the view's preferred timestamp to the value of the range's clock if that is lower, but not below the
-     * lowest acceptable timestamp.
+     * If the range's clock is behind the view's preferred timestamp, lowers that timestamp to the clock's value. The
+     * timestamp never falls below {@code floor}.
      */
     private CompletableFuture<Void> onClockAdvanced(int range, Answer heard, RetryBackoff retryBackoff) {
         if (heard.getStatus() == Status.AHEAD) {

@@ -32,9 +32,9 @@ final class Time {
     private static final long LEAD_MICROS_MAX = 6_000_000;
 
     /**
-     * When a timestamp is found to come from a wrong clock, timestamps up to this much higher count as wrong too. The
-     * margin is needed because a range whose clock is ahead keeps assigning timestamps from that clock, each one
-     * microsecond higher than the last.
+     * If timestamp T comes from a wrong clock, all timestamps up to T plus this margin count as wrong too. The margin
+     * is needed because a range whose clock is ahead keeps assigning timestamps from that clock, each one microsecond
+     * higher than the last.
      */
     private static final long WRONG_MARGIN_MICROS = 1_000_000;
 
@@ -54,7 +54,7 @@ final class Time {
     private static final long BOUNDED_NANOS = 10_000_000;
     private static final long HYBRID_NANOS = 10_000_000_000L;
 
-    // The maximum round-trip time of a usable reading, and the maximum number of attempts.
+    // The maximum round-trip time of a usable reading, and the maximum number of attempts to get one.
     private static final long TRIP_NANOS_MAX = 1_000_000_000;
     private static final int ATTEMPTS_MAX = 8;
 
@@ -72,7 +72,8 @@ final class Time {
     private final SharedCall<Long> viewRefresh = new SharedCall<>();
     private volatile long tripNanos; // round-trip time of the last request
 
-    private final AtomicLong wrongUpTo = new AtomicLong(); // No commit waits for a timestamp up to this one.
+    // Timestamps up to this value count as coming from a wrong clock, so awaitPast does not wait for them.
+    private final AtomicLong wrongUpTo = new AtomicLong();
     private volatile long refreshedNanos;
 
     Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> remoteClock) {
@@ -147,8 +148,9 @@ final class Time {
     }
 
     /**
-     * Reads the host's clock, and retries if the response was slow. The upper bound that results from a slow response
-     * may be far ahead of the true time, and would delay all later writers.
+     * Reads the host's clock, and retries if the response was slow. A slow response widens the interval of possible
+     * times. The interval's upper end might then be far ahead of the true time, and a timestamp that high would delay
+     * all later writers.
      */
     private CompletableFuture<Reading> readRemoteClock(int triesLeft) {
         return take(remoteClock).thenCompose(reading -> {

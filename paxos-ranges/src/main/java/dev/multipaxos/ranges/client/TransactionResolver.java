@@ -51,10 +51,10 @@ public final class TransactionResolver {
     }
 
     /**
-     * An undecided transaction expires when the coordinator's clock passes its deadline. With bounded clocks (clocks
-     * with a guaranteed error bound), a coordinator's clock that is far ahead would stand still until real time catches
-     * up. This method therefore advances that clock in small steps, slightly slower than real time, so that the
-     * transaction still expires.
+     * An undecided transaction expires when the coordinator's clock passes the transaction's deadline. That clock might
+     * be far ahead of real time. With bounded clocks (clocks with a guaranteed error bound), it would then stand still
+     * until real time catches up. This method therefore advances that clock in small steps, slightly slower than real
+     * time, so that the transaction still expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
         Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);

@@ -46,7 +46,7 @@ class Chain {
         return requireNonNull(block.versions);
     }
 
-    /** Called when versions of this size have entered the heap, or have left it if the size is negative. */
+    /** Called when versions enter the heap ({@code bytes} is positive) or leave it ({@code bytes} is negative). */
     void onResized(int bytes) {}
 
     void onRemoved(Block block) {}

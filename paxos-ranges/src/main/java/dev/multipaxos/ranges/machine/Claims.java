@@ -37,8 +37,8 @@ final class Claims {
 
         /**
          * {@return a key at which another transaction would interfere with this reservation, or null} If a key is
-         * reserved for reading, any write to it interferes. If a key is reserved for writing, the other transaction
-         * interferes only if it locks the key, as it does in a two-phase commit.
+         * reserved for reading, any write to that key interferes. If a key is reserved for writing, only a lock on that
+         * key interferes. A transaction takes locks in a two-phase commit.
          */
         @Nullable
         ByteString conflict(Reservation other, boolean locks) {
@@ -130,9 +130,9 @@ final class Claims {
     }
 
     /**
-     * {@return how the heap usage of the range's hosts restricts the range} Null means that there is room. An empty
-     * string means that the range must discard its overwritten versions. Any other string is the reason why the range
-     * must not grow.
+     * {@return the restriction that applies when a host of this range is short of heap} Null means that there is none.
+     * An empty string means that the range must discard its overwritten versions. Any other string is the reason why
+     * the range must not grow.
      */
     @Nullable
     String full() {

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
- * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> checks or adds to
- * the number that a key holds, and is evaluated by the range. A transaction across several ranges uses two-phase
- * commit, in which each range first <i>prepares</i> its part by locking the keys. R1 to R11 are the rules of {@code
- * docs/internals/ranges.md}.
+ * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> is a {@code
+ * require} or {@code add} on a key that holds a number. The range evaluates the updates. A transaction across several
+ * ranges uses two-phase commit, in which each range first <i>prepares</i> its part by locking the keys. R1 to R11 are
+ * the rules of {@code docs/internals/ranges.md}.
  */
 final class Commits {
 
@@ -81,8 +81,8 @@ final class Commits {
      * Evaluates the updates, and adds each to the part as a plain read or write. Stops at the first update that fails
      * (R11).
      *
-     * @return the version on which an update failed, or null. If the version's value is not a number, it is returned as
-     *     an empty value
+     * @return the version on which an update failed, or null. A value that is not a number is replaced by an empty
+     *     value
      */
     private static @Nullable Version evaluate(RangeState state, List<Update> updates, Part.Builder part) {
         for (Update update : updates) {
@@ -150,8 +150,8 @@ final class Commits {
     }
 
     /**
-     * Applies the log entry that commits the transaction. The range's clock is already at least as high as every
-     * prepare timestamp (R3).
+     * Applies the log entry that commits the transaction. The commit timestamp comes from this range's clock, which has
+     * already reached the timestamp of every prepared part (R3).
      */
     static Answer.Builder decide(RangeState state, Decide decide) {
         if (state.clock > decide.getEnd()) {

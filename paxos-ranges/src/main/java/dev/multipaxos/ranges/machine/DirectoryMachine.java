@@ -58,7 +58,8 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
      * Creates a directory with one range.
      *
      * @param clock this host's clock, which clients query; no command depends on this clock
-     * @param allReadFormat2 whether all hosts are known to read format 2; only queries report this
+     * @param allReadFormat2 whether all hosts are known to support format 2 of the requests; no command depends on this
+     *     value
      */
     public DirectoryMachine(Supplier<Interval> clock, BooleanSupplier allReadFormat2) {
         this.allReadFormat2 = allReadFormat2;
@@ -140,7 +141,8 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     }
 
     /**
-     * Cancels a transfer, provided that it has not begun. A transfer is cancelled when the hosts accept no more groups.
+     * Cancels a transfer, provided that it has not begun. A transfer is cancelled when the hosts have no capacity for
+     * the new range's group.
      */
     private Answer.Builder onCancel(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getBegun() ? transfer : null);

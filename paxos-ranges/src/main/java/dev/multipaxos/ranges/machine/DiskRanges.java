@@ -34,7 +34,7 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     private static final int FORMAT = 1;
 
     // The key of each row starts with the number of its replica. These numbers are positive, so the rows of all
-    // replicas lie between these keys.
+    // replicas lie between OWNER and END.
     private static final Bytes OWNER = Rows.prefix(0, 0);
     private static final Bytes END = Rows.prefix(-1, -1);
 
@@ -143,8 +143,8 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
 
     /**
      * {@return whether a replica whose cache has the given size must empty that cache now} A quarter of the budget is
-     * divided equally among the replicas, and each may always keep its share. A large replica thus cannot prevent a
-     * small one from caching.
+     * divided equally among the replicas, and a cache that stays within its share need not be emptied. A large replica
+     * thus cannot prevent a small one from caching.
      */
     boolean mustEvict(long ownBytes) {
         return cachedBytes.get() > cacheBytes / 4 * 3 && ownBytes > cacheBytes / 4 / Math.max(1, open.size());

@@ -47,8 +47,8 @@ final class Generation {
     /**
      * Adds all changes to the pending batch of {@link #rows}.
      *
-     * @return the metadata of the generation as it will be once that batch is written. The caller must add the slot and
-     *     the range's state
+     * @return the metadata of the generation as it will be once that batch is written. The caller must add the last
+     *     applied slot and the range's state
      */
     StoredRange.Builder save() {
         chains.save();

@@ -68,7 +68,7 @@ final class RangeState {
     /** The clock value after its last jump. */
     private long jumpedTo;
 
-    // The clock and the log time at the last step of followLog.
+    // The clock and the log time when followLog last advanced the clock by a step.
     private long markedClock;
     private long markedLogTime;
 
@@ -89,8 +89,8 @@ final class RangeState {
     OptionalLong sealedAt = OptionalLong.empty();
 
     /**
-     * The outgoing keys below this key have been deleted. The field only avoids scanning them again, so its value may
-     * differ between members.
+     * After an outgoing transfer, this range deletes the transferred keys in order. The deletion has reached this key.
+     * The field only avoids scanning the deleted keys again, so its value may differ between members.
      */
     @Nullable
     ByteString droppedBelow;
@@ -109,10 +109,10 @@ final class RangeState {
 
     /**
      * Advances the clock to log time, which is the time given by the log's timestamps. A clock that is already ahead of
-     * log time keeps advancing, but 10% slower than log time. It must not stop, because prepared transactions must
-     * still expire and versions must still age. Such a clock advances in steps. A step has a minimum size, so that
-     * rounding log time to milliseconds has no noticeable effect. It also has a maximum size, so that the clock does
-     * not follow a jump of log time.
+     * log time keeps advancing, but 10% slower than log time. The clock must not stop, because prepared transactions
+     * must still expire and versions must still age. While it is ahead, the clock advances in steps. A step has a
+     * minimum size, so that rounding log time to milliseconds has no noticeable effect. A step also has a maximum size,
+     * so that the clock does not follow a jump of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);

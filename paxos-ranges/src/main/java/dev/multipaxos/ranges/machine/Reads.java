@@ -49,8 +49,8 @@ final class Reads {
     }
 
     /**
-     * Near the end of a split or merge, the outgoing keys are sealed: this range stops accepting writes to them, and
-     * removes them from its span. Those keys remain readable here at timestamps up to the time of sealing.
+     * Near the end of a split or merge, the outgoing keys are sealed: this range stops accepting writes to them, and no
+     * longer counts them as its own. The sealed keys remain readable here at timestamps up to the time of sealing.
      */
     private static boolean wasHereAt(RangeState state, Span keys, Read read) {
         return state.giving != null

@@ -69,8 +69,8 @@ final class Summaries {
      * Continues the search for the key that divides the total weight (bytes or requests) roughly in half. No key is
      * found if one key has nearly all of the weight.
      *
-     * @return true if the search is complete, or false if it was suspended. The search is suspended when the keys
-     *     examined in this call reach a total weight of {@code stepWeight}
+     * @return true if the search is complete, or false if it was suspended. The search is suspended once this call has
+     *     examined keys with a total weight of {@code stepWeight}
      */
     private static <T> boolean advance(
             MiddleSearch.Builder search,

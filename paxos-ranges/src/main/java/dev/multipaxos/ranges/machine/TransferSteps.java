@@ -199,9 +199,9 @@ final class TransferSteps {
     }
 
     /**
-     * Returns the incoming transfer if the step carries its id and token, and null otherwise. The token is a number
-     * that the receiving range stores when it starts to expect the keys. It is needed because a delayed driver may
-     * recreate the receiving range's group after that group was removed. The new group has a different token, so it
+     * Returns the incoming transfer if the step has the same id and token, and null otherwise. The token is a random
+     * number that the receiving range stores when it starts to expect the keys. It is needed because a delayed driver
+     * may recreate the receiving range's group after that group was removed. The new group has a different token, so it
      * receives no keys.
      */
     private static @Nullable Arrival taking(RangeState state, Arrival step) {

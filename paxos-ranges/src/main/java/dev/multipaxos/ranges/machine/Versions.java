@@ -50,8 +50,8 @@ final class Versions {
 
     /**
      * The queue for garbage collection. It holds every version that is a deletion or that overwrites an older version,
-     * with one exception. If a transfer of keys has postponed the removal of a deletion, that deletion is in
-     * {@code keptDeletions} instead. Both queues may also have entries for versions that no longer exist.
+     * with one exception. A deletion that expires during a transfer of keys moves to the queue {@code keptDeletions}.
+     * Both queues can also have entries for versions that no longer exist.
      */
     private final ExpiryQueue hiding;
 

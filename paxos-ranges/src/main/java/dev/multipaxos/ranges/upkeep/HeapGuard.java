@@ -108,7 +108,7 @@ public final class HeapGuard {
     }
 
     /**
-     * Renews the claims, or releases them once the heap usage is 5% below the limit.
+     * Renews the claims, or releases them once the ranges use less than 95% of the limit.
      *
      * @param isHosted tells whether this host still has a replica of a range
      */

@@ -14,9 +14,9 @@ public record Policy(long splitBytes, long splitCallsPerSecond, Duration splitAf
 
     /**
      * {@return the size that an oversized range keeps when it splits} The range keeps its lower keys. It keeps more
-     * than half of {@code splitBytes}, for two reasons. The upper keys must be copied to the new range, so fewer of
-     * them make the split cheaper. And if keys are inserted in ascending order, the lower range never grows again, so
-     * it should be left well filled.
+     * than half of {@code splitBytes}, for two reasons. The upper keys must be copied to the new range, so a split is
+     * cheaper if there are fewer of them. And if keys are inserted in ascending order, the lower range never grows
+     * again, so it should be left well filled.
      */
     long keptBytes() {
         return splitBytes / 4 * 3;

@@ -78,7 +78,7 @@ final class RangeMaintainer {
 
     /**
      * Reads the range's summary. The read is linearizable, because a stale summary might omit recent pending work. If
-     * the range then went idle, that work would be skipped.
+     * the range then went idle, it would not be checked again, and that work would stay undone.
      */
     private CompletableFuture<Answer> describe() {
         return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
@@ -128,8 +128,8 @@ final class RangeMaintainer {
             clock = clockNow;
             clockMovedNanos = nanos;
         }
-        // One command collects only a limited amount. If the overwritten versions have shrunk by a lot, more of them
-        // are probably ready to be collected.
+        // One command collects only a limited amount. If the overwritten versions have shrunk by a lot, the collection
+        // probably stopped at that limit, and more versions are ready to be collected.
         boolean hasBacklog = overwrittenBytes - summary.getOverwrittenBytes() >= BACKLOG_BYTES;
         overwrittenBytes = summary.getOverwrittenBytes();
         return summary.getHasOldVersions() && (hasBacklog || nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS)

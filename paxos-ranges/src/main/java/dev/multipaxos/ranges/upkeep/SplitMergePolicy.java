@@ -55,7 +55,7 @@ final class SplitMergePolicy {
     private @Nullable Count lastSample;
     private long slowdownDueNanos;
     private long calmNanos; // when the rate was last below the split threshold
-    private long walkNanos; // no split point is searched for before this time, unless the range's span changes
+    private long walkNanos; // when the next search for a split point is due, unless the range's span changes
     private Keys walked = Keys.getDefaultInstance();
 
     // The range and its neighbour are checked for a merge twice per mergeAfter period.

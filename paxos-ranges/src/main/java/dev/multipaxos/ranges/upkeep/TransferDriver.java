@@ -135,7 +135,7 @@ final class TransferDriver {
                 .thenCompose(answer -> answer.getStatus() == Status.UNDECIDED ? drop() : Futures.done());
     }
 
-    /** Completes when the receiving range has the keys. Until then, neither range responds with the status DONE. */
+    /** Completes when the receiving range has the keys. If either range responds DONE, they have already arrived. */
     private CompletableFuture<Void> moveKeys() {
         token = caller.groups().random();
         return step(transfer.getTo(), Request.newBuilder().setExpect(arrival()))

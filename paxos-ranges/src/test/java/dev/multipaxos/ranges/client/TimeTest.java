@@ -43,7 +43,7 @@ class TimeTest {
         };
     }
 
-    /** Responds with the time at which the round trip ends. */
+    /** Advances the simulated time by one round trip, and responds with the new time. */
     private CompletableFuture<Answer.Builder> timeResponse() {
         groups.nanos += (tripsMillis.size() > 1 ? tripsMillis.remove() : tripsMillis.element()) * 1_000_000;
         long micros = groups.nanos / 1_000;

@@ -73,7 +73,7 @@ class RangeMachineTest {
                 .containsExactly("b", "c", "e", "h");
     }
 
-    /** Once a deletion is garbage-collected, the range can no longer tell whether it changed a key that was read. */
+    /** After garbage-collecting a deletion, the range cannot tell whether the deleted key was among those read. */
     @Test
     void an_old_read_stays_valid_in_an_idle_range_but_not_after_a_later_deletion_is_garbage_collected() {
         long since = range.put("a", "1");

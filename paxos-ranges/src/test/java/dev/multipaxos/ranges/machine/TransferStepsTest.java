@@ -91,7 +91,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void the_target_reports_a_version_as_forgotten_if_the_source_garbage_collected_it_early() {
+    void the_target_refuses_to_read_a_version_that_the_source_garbage_collected_early() {
         String value = "x".repeat(1 << 20);
         long first = source.put("x", "1");
         source.put("x", "2");

@@ -47,7 +47,8 @@ class MaintenanceTest {
     @Test
     void a_new_client_starts_its_view_at_the_clock_of_a_range_that_is_ahead() {
         DirectoryMachine directory = new DirectoryMachine(Interval::getDefaultInstance, () -> true);
-        // The report must not wait for a split or merge, so that task never ends here.
+        // The range's clock must be reported to the directory even while a split or merge is stuck. The query for
+        // transfers therefore never completes here.
         ScriptedGroups groups = new ScriptedGroups(request -> request.hasTransfers()
                 ? new CompletableFuture<>()
                 : completedFuture(

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * contain such statements. SQLite normally forbids a CHECK constraint to use the clock or the time zone. However, it
  * allows both while it tests the existing rows against a new constraint.
  *
- * <p>This class tests the rows with the command's log timestamp as the current time. That reproduces the result of
- * members that applied the command right after it was chosen. If the expression depends on anything else that differs
- * between members, the rows are not tested. The constraint then counts as satisfied, because one member ran the
- * statement successfully before it was proposed.
+ * <p>This class tests the rows with the command's log timestamp as the current time. Members that applied the command
+ * right after it was chosen saw about that time on their clocks, so this reproduces their result. If the expression
+ * depends on anything else that differs between members, the rows are not tested. The constraint then counts as
+ * satisfied, because one member ran the statement successfully before it was proposed.
  */
 final class AddedCheck {
     private final SqlText statement;

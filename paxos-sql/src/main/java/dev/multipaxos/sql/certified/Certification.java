@@ -62,8 +62,8 @@ final class Certification {
     }
 
     /**
-     * Describes the transaction's first conflict, or returns null. This must run before the first write, because each
-     * write changes the rows that later steps would be compared with.
+     * Describes the transaction's first conflict, or returns null. This must run before the first write, because the
+     * check compares the command with the stored rows, and each write changes those rows.
      */
     private @Nullable String findConflict(Schema schema, Commit commit) throws SQLException {
         for (int table : commit.getReliedOnList()) {

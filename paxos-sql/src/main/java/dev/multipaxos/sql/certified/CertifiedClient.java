@@ -56,7 +56,8 @@ public final class CertifiedClient {
             } else if (!upgraded && System.nanoTime() - startNanos > UPGRADE_WAIT_NANOS) {
                 throw SqlFailure.notUpgraded();
             }
-            LockSupport.parkNanos(POLL_NANOS); // A new cluster is upgraded right after its bootstrap.
+            // Wait for the upgrade to format 2, which a new cluster performs right after its bootstrap.
+            LockSupport.parkNanos(POLL_NANOS);
         }
         return null;
     }

@@ -97,7 +97,7 @@ public final class CertifiedDatabase {
         return answer;
     }
 
-    /** Stores the in-memory record of which tables this slot has changed. */
+    /** Records in the database which tables this slot has changed. */
     public void endSlot() throws SQLException {
         lastChanges.store(own);
     }

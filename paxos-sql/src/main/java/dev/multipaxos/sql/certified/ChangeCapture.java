@@ -61,7 +61,7 @@ final class ChangeCapture extends Function {
     }
 
     /**
-     * Discards the rows recorded after the given count, for example after SQLite has rolled back a failed statement.
+     * Keeps only the first {@code count} rows, for example after SQLite has rolled back a failed statement.
      */
     void backTo(int count) {
         rows.subList(count, rows.size()).clear();

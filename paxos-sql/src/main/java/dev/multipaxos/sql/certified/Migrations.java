@@ -166,8 +166,8 @@ final class Migrations {
 
     /**
      * Handles a migration that behaves differently than in its trial run.
-     * @return the refusal, if the command states that its trial run used this member's version of SQLite. The same
-     *     version behaves in the same way, so the command cannot really have passed a trial run
+     * @return the refusal, if the command names this member's version of SQLite. A trial run with that version would
+     *     have behaved as this run did, so the command cannot have had a real trial run
      * @throws IllegalStateException if the versions differ, because continuing would give this member a different
      *     schema than the others
      */

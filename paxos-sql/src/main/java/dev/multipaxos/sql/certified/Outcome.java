@@ -31,8 +31,8 @@ record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> 
     /**
      * Runs a statement to its end.
      *
-     * @param heap is charged for the rows and the names of the columns
-     * @param values is charged for each value before the next one is read
+     * @param heap counts the memory of the rows and column names
+     * @param values counts each value before the next one is read
      */
     static Outcome of(
             String sql, PreparedStatement statement, List<Cell> arguments, HeapBudget heap, ValueCounter values)

@@ -250,7 +250,8 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * {@return a digest of the schema as SQLite describes it} A different digest indicates a different SQLite engine.
+     * {@return a digest of the schema as SQLite describes it} If the same migrations give two members different
+     * digests, their SQLite engines differ.
      */
     static ByteString digest(Connection connection) throws SQLException {
         MessageDigest digest = Cells.sha256();

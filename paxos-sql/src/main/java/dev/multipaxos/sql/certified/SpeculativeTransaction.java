@@ -78,7 +78,7 @@ public final class SpeculativeTransaction {
                 outcome -> outcome.checked(statement.getQuery()).toResult());
     }
 
-    /** Makes the transaction conflict if the table changes before it commits. */
+    /** Records that the commit must fail with a conflict if the table has changed since this trial run. */
     public void relyOn(String table) {
         check();
         Table found = schema.table(table.strip());

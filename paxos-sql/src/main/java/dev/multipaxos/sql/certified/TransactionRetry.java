@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Retries a transaction until it commits without a conflict. Each attempt has a trial run on one member, whose changes
- * are then proposed. The attempt conflicts if the data that it relied on changes between the trial run and its slot in
- * the log.
+ * Retries a transaction until it commits without a conflict. Each attempt first runs on one member and is rolled back
+ * (its trial run). The changed rows are then proposed. The attempt conflicts if data that it relied on has changed by
+ * the time the proposal is applied.
  */
 public final class TransactionRetry {
     public static final int MAX = 50;

@@ -12,9 +12,9 @@ import java.util.Map;
 
 /**
  * Keeps virtual generated columns out of the tables while a snapshot is loaded. A table may have a virtual column whose
- * expression fails for some rows, because ADD COLUMN does not evaluate it for existing rows. SQLite does evaluate it
- * for each inserted row, so loading those rows would fail. The columns take no space, so the rows are stored
- * identically without them.
+ * expression fails for some rows, because ADD COLUMN does not evaluate the expression for existing rows. SQLite does
+ * evaluate the expression for each inserted row, so loading those rows would fail. The columns take no space, so the
+ * rows are stored identically without them.
  */
 final class VirtualColumns {
     private final Connection connection;
