@@ -23,7 +23,7 @@ class HostHealthTest {
 
     private static final List<Integer> FIRST = List.of(1, 2, 3);
 
-    /** Describes a host of a healthy cluster that runs 1,000 idle groups on hosts 1 to 3. */
+    /** Describes one host of a healthy cluster. The cluster runs 1,000 idle groups on hosts 1 to 3. */
     private static final class Host {
         final NodeStatusBuilder catalog;
         final List<AffectedGroups> affected = new ArrayList<>();

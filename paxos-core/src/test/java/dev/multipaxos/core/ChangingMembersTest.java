@@ -290,8 +290,8 @@ class ChangingMembersTest {
         }
 
         /**
-         * Once a change is settled (complete), the disks of the removed members may be deleted. This method checks
-         * that, by then, a quorum of the new members has durably stored all slots of the old configuration.
+         * Once a change is settled (complete), an operator is allowed to delete the removed members' disks. This method
+         * checks that, by then, a quorum of the new members has durably stored all slots of the old configuration.
          */
         private void checkSettled() {
             Register said = cluster.register(Long.MAX_VALUE);

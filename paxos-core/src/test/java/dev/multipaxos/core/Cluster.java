@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A single-threaded test cluster. It uses real replicas and real drivers, which hold back a replica's messages until
- * its journal records are durable. Lists simulate the network and the disks, and the test advances the clock. It checks
- * the safety invariants after every event, and throws an {@link AssertionError} on a violation.
+ * its journal records are durable. Lists simulate the network and the disks, and the test advances the clock. The
+ * cluster checks the safety invariants after every event, and throws an {@link AssertionError} on a violation.
  */
 final class Cluster {
 
@@ -349,9 +349,9 @@ final class Cluster {
     }
 
     /**
-     * Checks that a slot is cleared (dropped from memory) only after every remaining initial member has durably
-     * recorded the slot as chosen. Members that join later are not checked, because they fetch the cleared slots from
-     * their peers.
+     * Checks that a slot is cleared (dropped from memory) only after every initial member has durably recorded the slot
+     * as chosen. Removed members are not checked. Neither are members that join later, because they fetch the cleared
+     * slots from their peers.
      */
     private void checkCleared(Replica replica) {
         for (Node node : nodes.values()) {

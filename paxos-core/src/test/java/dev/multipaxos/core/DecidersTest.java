@@ -57,9 +57,9 @@ class DecidersTest {
     }
 
     /**
-     * The change in slot 1 makes node 4 the only voter, and slot 2 is chosen with node 4's vote. Node 1 has voted in
-     * slot 1. When it campaigns, it learns of a vote in slot 3. Node 1 does not know yet which configuration applies to
-     * slot 2, and must not propose there until it does.
+     * The change in slot 1 makes node 4 the only voter, and slot 2 is chosen with node 4's vote. Node 1 campaigns, and
+     * its phase 1 finds votes in slots 1 and 3. Node 1 must not propose in slot 2 until it knows which configuration
+     * applies to that slot.
      */
     @Test
     void a_recovered_value_beyond_the_window_is_not_proposed_until_the_configuration_for_that_slot_is_known() {
@@ -96,8 +96,8 @@ class DecidersTest {
     }
 
     /**
-     * Slot 3 was chosen with only node 4's vote. Node 1 knows that node 4 is the voter for slot 3, but node 1 is
-     * elected by the old configuration, which applies to slot 2.
+     * Slot 3 was chosen with only node 4's vote. Node 1 knows that node 4 is the voter for slot 3, but has promises
+     * only from the old members, which decide slot 2.
      */
     @Test
     void a_leader_does_not_propose_to_a_new_configuration_before_the_new_members_have_promised() {
@@ -284,7 +284,10 @@ class DecidersTest {
         assertThat(cluster.node(1).executed).containsEntry(2L, Cluster.value("by 4"));
     }
 
-    /** Node 1 has become the only voter. Node 3 learns this from a snapshot, while node 2 would still elect node 3. */
+    /**
+     * Node 1 has become the only voter. Node 3 learns this from a snapshot. Node 2 does not know it, and would still
+     * elect node 3.
+     */
     @Test
     void an_installed_snapshot_updates_the_voters() {
         Cluster cluster = cluster(1, 1, 2, 3);

@@ -96,8 +96,8 @@ class FlowTest {
 
     @Test
     void a_member_reserves_memory_for_missed_slots_and_fetches_them_without_pausing() {
-        // A chunk of a catch-up response holds one value. The byte limit for slots in flight allows five values, and so
-        // does the byte limit for applied slots that stay in memory.
+        // A chunk of a catch-up response holds one value. The byte limits allow five values in flight, and five applied
+        // values in memory.
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);

@@ -26,8 +26,8 @@ class RandomSchedulesTest {
 
     private static final int EVENTS = 4_000;
     /**
-     * The range includes seed 1560, which is the first seed whose run detects the following bug: a leader learns that a
-     * value other than its own was chosen, but does not step down.
+     * Large enough to include seed 1560, the first seed that detects the following bug: a leader learns that a value
+     * other than its own was chosen, but does not step down.
      */
     private static final long SEEDS = 1_600;
 
@@ -206,9 +206,7 @@ class RandomSchedulesTest {
             }
         }
 
-        /**
-         * Drops some message types to one node, so that the node learns of the others' progress through unusual paths.
-         */
+        /** Keeps some message types from reaching one node, so that it must learn of progress from the other types. */
         private void mute(int id) {
             if (random.nextInt(3) == 0) {
                 muted.clear();
@@ -347,8 +345,8 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Recovers enough nodes to form both kinds of quorum. Those nodes must elect a stable leader and choose a new
-         * value.
+         * Restarts enough nodes to form a phase-1 and a phase-2 quorum. Those nodes must elect a stable leader and
+         * choose a new value.
          */
         private void heal() {
             cluster.syncAtOnce = true;

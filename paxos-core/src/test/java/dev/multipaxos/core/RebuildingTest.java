@@ -136,8 +136,8 @@ class RebuildingTest {
     }
 
     /**
-     * The two disks together hold every slot. Node 1 has lost slots 4 and 8, and node 3 has lost slot 6. Each node must
-     * therefore serve a slot that comes after its own first lost slot.
+     * The two disks together hold every slot. Node 1 has lost slots 4 and 8, and node 3 has lost slot 6. Node 1 must
+     * serve slot 6 although it lacks slot 4, and node 3 must serve slot 8 although it lacks slot 6.
      */
     @Test
     void two_nodes_that_lost_different_slots_rebuild_from_each_other_while_the_third_is_down() {
@@ -236,10 +236,7 @@ class RebuildingTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.node(1).executed).hasSize(11);
     }
 
-    /**
-     * The node must not depend on a peer here, because the snapshot may contain a membership change that has made this
-     * node the only member.
-     */
+    /** The node might have no peer, because the snapshot can contain a change that has made it the only member. */
     @Test
     void the_slots_after_a_snapshot_are_read_from_the_local_disk_without_any_peer() {
         cluster.crash(1);

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
  */
 class ReconfigurationTest {
 
-    /** The change completes although no commands are proposed meanwhile. */
     @Test
     void a_dead_member_is_replaced_while_no_commands_are_proposed() {
         Cluster cluster = cluster(8, 1, 2, 3);
@@ -301,7 +300,7 @@ class ReconfigurationTest {
 
     /**
      * Two processes use node id 3. The second process has completed a handshake with the leader. It sends no protocol
-     * messages, because no initial member has durably recorded that process's storage id.
+     * messages, because a process must first wait until other initial members have durably recorded its storage id.
      */
     @Test
     void the_storage_id_of_an_initial_member_is_that_of_the_process_that_takes_part_in_the_protocol() {

@@ -23,8 +23,7 @@ class ReplicaRegressionTest {
     /**
      * A leader has been deposed without knowing it, and learns values that were chosen at a higher ballot. The old
      * leader must not propose in those slots. Its proposals there could differ from the chosen values. If it then
-     * announced those slots as chosen, the members that had accepted its proposals would treat them as the chosen
-     * values.
+     * announced those slots as chosen, the members that had accepted its proposals would execute the wrong values.
      */
     @Test
     void a_leader_never_proposes_in_a_slot_that_it_learned_from_others() {

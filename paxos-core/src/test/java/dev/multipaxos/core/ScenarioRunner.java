@@ -147,8 +147,8 @@ final class ScenarioRunner {
     /**
      * Ticks the followers until they consider their leader lost, and then ticks the given node until it has a quorum of
      * pre-votes. All messages that the followers send in the first step are discarded. In the second step, the given
-     * node's new {@code Holds} messages, which report the slots that it has stored, are discarded. They could otherwise
-     * cause other nodes to evict those slots from memory.
+     * node's new {@code Holds} messages, which report the slots that it has stored, are discarded. Those reports could
+     * otherwise cause other nodes to evict those slots from memory.
      */
     private void campaign(Node node) {
         List<Flight> before = List.copyOf(cluster().network);

@@ -76,7 +76,7 @@ class UnknownSlotsTest {
         }
     }
 
-    /** Another member reports a vote whose ballot is as high as that of the lost vote. */
+    /** The other member's vote has at least the ballot of the lost vote. */
     @Test
     void an_unknown_slot_is_recovered_from_the_vote_of_another_member() {
         cluster.elect(1);

@@ -98,8 +98,9 @@ class ZonesTest {
     }
 
     /**
-     * Changes the members from {1, 2, 3} to {2, 3, 4}, with every possible assignment of zones. A member keeps one
-     * index in both configurations, and the indexes do not follow the order of the node ids.
+     * Changes the members from {1, 2, 3} to {2, 3, 4}, with every possible assignment of zones. Votes are counted in a
+     * bit set. A member has the same bit before and after the change, and the bits are not in the order of the node
+     * ids.
      */
     @Test
     void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_applies_to_the_slot() {

@@ -7,8 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a backup finds the end of a group's log from the reports of idle replicas. A replica is idle if it has not
- * voted after the last slot that it knows to be chosen.
+ * Tests how a backup finds the end of a group's log from the reports of idle replicas. A replica is idle if it has no
+ * vote in any slot beyond the last slot that it knows to be chosen.
  */
 class GroupCursorTest {
 

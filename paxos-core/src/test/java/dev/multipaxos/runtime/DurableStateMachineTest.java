@@ -316,7 +316,7 @@ class DurableStateMachineTest {
                 .hasMessageContaining("an invalid entry");
     }
 
-    /** The event loop checks whether the state machine is durable before it requests a snapshot for a repair. */
+    /** Before the event loop requests a snapshot for a repair, it asks whether the state machine is durable. */
     @Test
     void the_applier_reports_that_the_state_machine_is_durable(@TempDir Path directory) {
         Execution<Bytes, Bytes> stored = execution(new FileCounter(directory.resolve("count"), 1), new Sessions(RULES));

@@ -25,8 +25,8 @@ class HostileBytesTest {
     private static final long FIXED_BYTES_MAX = 16 << 10;
 
     /**
-     * The additional bytes that a decoder may allocate per input byte. Even the shortest list element creates an
-     * object.
+     * The additional bytes that a decoder may allocate per input byte. The factor is high because even the shortest
+     * list element creates an object.
      */
     private static final long BYTES_PER_BYTE_MAX = 32;
 

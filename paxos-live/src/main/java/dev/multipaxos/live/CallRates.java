@@ -17,8 +17,8 @@ final class CallRates {
     /**
      * Records the next sample of the counters.
      *
-     * @return the rate since the previous sample, by range number. A range is omitted if its two samples are not
-     *     comparable. That can happen because each host has its own counter, and a restart resets the counter
+     * @return the rate since the previous sample, by range number. A range is omitted if its leader has changed,
+     *     because each host has its own counter. It is also omitted if the counter has decreased, as after a restart
      */
     Map<Integer, Double> next(List<RangeStatus> ranges, long nanos) {
         Map<Integer, Double> rates = new HashMap<>();

@@ -25,7 +25,7 @@ final class HostView implements ProcessView {
     private static final int GROUPS_MAX = 50;
     private static final long CACHE_NANOS = 500_000_000;
 
-    /** A group that is this many slots behind is shown as lagging. Fewer slots may simply be in flight. */
+    /** A group that is this many slots behind is shown as lagging. A smaller gap might only be slots in flight. */
     private static final int LAG_SLOTS = 100;
 
     /** What is wrong with a group on this host. The constants are ordered from most to least severe. */
@@ -152,8 +152,8 @@ final class HostView implements ProcessView {
     private Map<String, Object> detail(Row row) {
         Map<String, Object> fields = fields(row);
         Throwable failure = row.group().failure();
-        // Show the cause if there is one. The wrapper of a state machine's exception quotes the command, which the page
-        // must not show.
+        // Show the cause if there is one. The library wraps a state machine's exception in another exception that
+        // quotes the command, and the page must not show commands.
         Throwable cause = failure == null ? null : Objects.requireNonNullElse(failure.getCause(), failure);
         fields.put("failure", Objects.toString(cause, ""));
         NodeStatus replica = host.replicaStatus(row.group().name());

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
  * member's log with their votes, and elections as they happen. The page is read-only and does not show the content of
- * commands. While no browser has the page open, the only cost to the node is a counter. For {@linkplain PaxosHost
- * hosts}, the page shows each host with its health, and the groups.
+ * commands. While no browser has the page open, the page only records the node's recent events. For
+ * {@linkplain PaxosHost hosts}, the page shows each host with its health, and the groups.
  *
  * <p>The page of a node or a host also answers probes. {@code /live} and {@code /ready} respond with status 200 or 503,
  * according to {@link NodeHealth#isLive} and {@link NodeHealth#isReady}. {@code /health} responds with the problems as
@@ -49,7 +49,7 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page that shows a node. The page also shows the state that the pages of other members report.
+     * Starts a page that shows a node. The page also fetches and shows reports from the other members' pages.
      *
      * @param node a node in this process; the page and the node may be closed in either order
      * @param address the listen address, such as {@code 8081}
@@ -65,8 +65,8 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page that shows a host and its groups. The page also shows the state that the pages of other hosts
-     * report. It shows the names of groups and the exceptions that stopped them, and does not wake idle groups.
+     * Starts a page that shows a host and its groups. The page also fetches and shows reports from the other hosts'
+     * pages. It shows the names of groups and the exceptions that stopped them, and does not wake idle groups.
      *
      * @param host a host in this process; the page and the host may be closed in either order
      * @param address the listen address, such as {@code 8081}
@@ -81,7 +81,7 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page in a process that has no node or host. The page shows the state that the members' pages report.
+     * Starts a page in a process that has no node or host. The page fetches and shows reports from the members' pages.
      *
      * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages

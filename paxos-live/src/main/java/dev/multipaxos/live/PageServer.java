@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A minimal HTTP server that serves one GET request per connection. An idle or slow browser does not block other
  * browsers: each connection has its own thread, and the oldest connection is closed when there are too many. The JDK's
- * HTTP server is not used because it can limit idle or slow connections only through a process-wide setting.
+ * HTTP server is not used because its limits on idle or slow connections apply to the whole process.
  */
 final class PageServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);

@@ -76,9 +76,9 @@ final class RangeStatusCache implements AutoCloseable {
     }
 
     /**
-     * Stores a response. Its request counters are treated as if they were read when the query started. That is accurate
-     * even for a slow query: the responsive ranges answer at once, and the rest of the time is spent waiting for the
-     * unresponsive ones.
+     * Stores a response. The request counters in the response are treated as if they were read when the query started.
+     * That is accurate even for a slow query: the responsive ranges answer at once, and the rest of the time is spent
+     * waiting for the unresponsive ones.
      */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a read-only web page that shows the ranges of {@link Ranges}, each of which stores a span of keys. For each
+ * Serves a read-only web page that shows how a {@link Ranges} map is divided into ranges (spans of keys). For each
  * range, the page shows the start key, hosts, leader, request rate and size. It also shows splits as they happen. The
  * page calls {@link Ranges#status} at most once per second, and only while a browser has the page open. This class
  * requires {@code paxos-ranges}, which is not a transitive dependency of this module.

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A frozen cluster whose log shows every state that a slot can have. One member is partitioned, so slots that are
- * chosen afterwards are never cleared (dropped from memory). Then the disk of another member hangs, so the leader's
- * next proposals stay in flight.
+ * A frozen cluster whose log shows every state that a slot can have. A slot is cleared (dropped from memory) once all
+ * members have it. One member is partitioned, so slots that are chosen afterwards are never cleared. Then the disk of
+ * another member hangs, so the leader's next proposals stay in flight.
  */
 final class Scene implements AutoCloseable {
     private final Cluster cluster = SteadyLeader.start();

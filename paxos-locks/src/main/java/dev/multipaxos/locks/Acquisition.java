@@ -45,7 +45,7 @@ final class Acquisition {
     }
 
     /**
-     * Acquires the lock. If {@code waits} is false, the attempt ends at the first failure, or if the lock has another
+     * Acquires the lock. If {@code waits} is false, this method gives up as soon as a request fails or finds another
      * holder that has not timed out.
      */
     Optional<FencedLock> run(boolean waits) throws InterruptedException {
@@ -75,8 +75,8 @@ final class Acquisition {
                 LockReply holder = await(claim.join());
                 long now = session.nowNanos();
                 if (holder.claim().equals(claim.id)) {
-                    // The holder may trust a renewal only for a limited time after sending it. After a slow reply, too
-                    // little of that time is left, so the waiter renews the claim again first.
+                    // A renewal is valid for a limited time from when it was sent. After a slow reply, too little of
+                    // that time is left, so the claim is renewed again before the caller gets the lock.
                     if (now - usableNanos >= 0 && now - sentNanos < session.leaseNanos() / 2) {
                         return FencedLock.start(session, claim, holder.token(), sentNanos);
                     } else if (now - usableNanos >= 0) {

@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends the commands of one claim, which is a caller's place in the queue of a lock. The release is sent only after the
- * previous command has completed, so that the release does not overtake the command that creates the claim. A creating
- * command that has failed may still be executed after the release. The resulting claim is never renewed, so it times
- * out. Thread-safe.
+ * previous command has completed, so that the release does not overtake the command that creates the claim. If that
+ * command fails with an unknown outcome, it might still be executed after the release. The resulting claim is never
+ * renewed, so it times out. Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 final class ClaimHandle {

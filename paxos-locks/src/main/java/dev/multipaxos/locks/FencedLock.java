@@ -131,8 +131,8 @@ public final class FencedLock implements AutoCloseable {
     }
 
     /**
-     * Reports that the lock is lost. No release is sent to the cluster: the application needs the rest of the session
-     * timeout to stop its work before another caller gets the lock.
+     * Reports that the lock is lost. No release is sent to the cluster, so that the next caller gets the lock only
+     * after the session timeout. The application needs that time to stop its work.
      */
     private void lose(String reason) {
         if (end()) {

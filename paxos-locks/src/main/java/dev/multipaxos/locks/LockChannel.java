@@ -24,8 +24,8 @@ import java.util.function.Function;
  */
 final class LockChannel<C, R> {
     /**
-     * A placeholder context for the query that a watch on a local replica runs. Such a watch provides no position in
-     * the log, and lock queries need none.
+     * A placeholder context for queries. A watch on a local replica gives its query no position in the log, and lock
+     * queries need none.
      */
     private record NoPosition(long slot, Instant logTime) implements StateMachine.Context {}
 

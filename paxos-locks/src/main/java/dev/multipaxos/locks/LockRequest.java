@@ -24,7 +24,7 @@ record LockRequest(Kind kind, String name, UUID claim, long number, String owner
         RAISE,
         /** Queries the holder. */
         HOLDER,
-        /** Queries the holder. If its timeout has passed, the reply's number is the version of its claim. */
+        /** Queries the holder. If the holder's claim has timed out, the reply's number is that claim's version. */
         INSPECT,
         /** Like {@link #INSPECT}, but selects the lock by its index, which is the number modulo the count of locks. */
         SAMPLE,

@@ -21,8 +21,8 @@ import java.util.function.LongSupplier;
  * requests to it. See {@code docs/guide/locks.md}.
  *
  * <p>The snapshot is empty until locks are first used. A state machine that embeds this one can therefore still restore
- * its snapshots from before it had locks. For this to work, the embedding state machine must write and read the locks
- * last.
+ * its snapshots from before it had locks. For this to work, the embedding state machine must put the locks at the end
+ * of its snapshot.
  */
 public final class LockStateMachine implements StateMachine<byte[], byte[]> {
     /** The codec for both commands and results. */

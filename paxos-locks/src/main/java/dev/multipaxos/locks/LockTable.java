@@ -75,8 +75,8 @@ public final class LockTable {
             return LockReply.of(0).encode();
         }
         // Each claim (a caller's place in a lock's queue) has a version, and versions also serve as fencing tokens.
-        // Versions are derived from log time, the time given by the log's timestamps. A cluster that is restored from a
-        // backup therefore assigns higher tokens than the old cluster assigned after that backup.
+        // Versions are derived from log time, the time given by the log's timestamps. After a restore from a backup,
+        // new tokens are therefore higher than all old ones, even those that the backup lacks.
         long version = Math.max(records.version() + 1, at.logTime().toEpochMilli() * VERSIONS_PER_MILLI);
         LockQueue queue = records.queue(request.name());
         if (!change(queue, request, version)) {

@@ -157,7 +157,8 @@ public final class Locks implements AutoCloseable {
      * Reads the current holder or leader with a linearizable read. A holder that has timed out is removed first.
      *
      * @param name the name of the lock or election
-     * @return the holder, or empty if the lock is free. The future fails like a call of the handle
+     * @return the holder, or empty if the lock is free. The future fails in the same ways as a call to the
+     *     {@link GroupHandle}
      */
     public CompletableFuture<Optional<LockHolder>> holder(String name) {
         check(name);
@@ -168,7 +169,8 @@ public final class Locks implements AutoCloseable {
      * Reports the current holder or leader, and each change. Intermediate holders may be skipped.
      *
      * @param name the name of the lock or election
-     * @param listener receives the holder, or empty if the lock is free. It runs like any watch listener of the handle
+     * @param listener receives the holder, or empty if the lock is free. It runs in the same way as the listener of a
+     *     watch on the {@link GroupHandle}
      * @return the watch, which also ends when this instance is closed
      */
     public Watch observe(String name, Consumer<? super Optional<LockHolder>> listener) {
@@ -292,8 +294,8 @@ public final class Locks implements AutoCloseable {
          * is restored from a backup does not know the locks that were acquired after the backup. This delay gives their
          * holders time to notice that they have lost those locks.
          *
-         * @param startupDelay the longest session timeout of any client, up to 10 minutes; by default this instance's
-         *     session timeout. Zero suits tests
+         * @param startupDelay up to 10 minutes; by default this instance's session timeout. Use the longest session
+         *     timeout of any client, or zero in tests
          * @return this builder
          */
         public Builder startupDelay(Duration startupDelay) {

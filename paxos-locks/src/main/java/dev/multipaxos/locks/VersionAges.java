@@ -44,8 +44,8 @@ final class VersionAges {
 
     /**
      * {@return the age of a version} For a version from a snapshot or from before a restart, the time of assignment is
-     * unknown. Its age then counts from the first call that asks for the age, or from the assignment of a later version
-     * if that comes first.
+     * unknown. The version's age then counts from the first call that asks for the age, or from the assignment of a
+     * later version if that comes first.
      */
     synchronized long ageNanos(long version, long latestVersion) {
         Map.Entry<Long, Long> seen = seenNanos.ceilingEntry(version);

@@ -62,7 +62,10 @@ final class AsyncRetryLoop<T extends @Nullable Object> {
         return transaction.commit().thenCompose(isCommitted -> isCommitted ? completedFuture(value) : attempt());
     }
 
-    /** Reports the function's exception only if the attempt's reads were consistent. */
+    /**
+     * Reports the function's exception if the attempt's reads were consistent. Otherwise those reads might have caused
+     * the exception, so a new attempt starts.
+     */
     private CompletableFuture<T> onFailure(Throwable thrown) {
         if (thrown instanceof PaxosException || result.isDone()) {
             return failedFuture(thrown);

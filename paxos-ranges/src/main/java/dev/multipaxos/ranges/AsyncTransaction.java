@@ -17,9 +17,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of {@link Ranges#transactAsync}. It works like a {@link Transaction}, but no method blocks, and any
- * thread may use it until the function's stage completes. Reads may run concurrently. A read sees the changes made
- * before it was started, and may or may not see later ones.
+ * One attempt of {@link Ranges#transactAsync}. It works like a {@link Transaction}, but no method blocks. The function
+ * that was passed to {@code transactAsync} returns a stage, and any thread may use this attempt until that stage
+ * completes. Reads may run concurrently. A read sees the changes made before it was started, and may or may not see
+ * later ones.
  */
 public final class AsyncTransaction {
 

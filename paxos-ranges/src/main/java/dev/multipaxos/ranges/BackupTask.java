@@ -50,7 +50,10 @@ final class BackupTask implements AutoCloseable {
         this.pins = new BackupPins(ranges.client);
     }
 
-    /** Chooses the backup's timestamp. The ranges keep the versions at that timestamp until this task is closed. */
+    /**
+     * Chooses the backup's timestamp. Until this task is closed, the ranges keep the value that each key had at that
+     * timestamp.
+     */
     void pin() {
         routes = ranges.await(pins::acquire, false);
         if (ranges.await(() -> read(Span.of(RestoreTask.MARKER), ATTEMPTS), false)
@@ -90,8 +93,8 @@ final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Orders the ranges for reading. A range must keep its overwritten versions until the backup has read it, so the
-     * ranges with the most overwritten bytes come first.
+     * Orders the ranges for reading. A range must keep the old values of overwritten keys until the backup has read
+     * that range, so the ranges with the most overwritten bytes come first.
      */
     private Iterator<Integer> sectionsByUrgency() {
         long[] overwritten = routes.stream()

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 final class Chrony implements IntervalClock {
 
     /**
-     * The maximum error bound. With a wider bound, a timestamp could be so far ahead of a range's log time that the
-     * range would reject it.
+     * The maximum error bound. With a wider bound, a timestamp could be so far in the future that the servers would
+     * reject it.
      */
     static final Duration BOUND_MAX = Duration.ofSeconds(2);
 
@@ -40,8 +40,8 @@ final class Chrony implements IntervalClock {
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     /**
-     * The margin around the midnight of a leap second. A deleted second takes effect one second before midnight, and
-     * the clock may be off by {@link #BOUND_MAX}.
+     * Within this time of midnight, the clock might be applying a leap second. A deleted second takes effect one second
+     * before midnight, and the clock may be off by {@link #BOUND_MAX}.
      */
     private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
 
@@ -82,16 +82,16 @@ final class Chrony implements IntervalClock {
         }
 
         /**
-         * {@return whether this time is within the margin before midnight} An inserted second is within that margin
-         * too, because the clock then repeats the last second of the day.
+         * {@return whether the given time is at most {@code LEAP_MARGIN} before midnight} An inserted second is within
+         * that margin too, because the clock then repeats the last second of the day.
          */
         boolean mayBeInProgress(Instant wall) {
             return mayHaveBegun(wall) && wall.isBefore(midnight);
         }
 
         /**
-         * {@return the worst-case error of a clock that has been stepped by the given amount} The result is valid
-         * whether or not this leap second caused the step.
+         * {@return the worst-case error of a clock that has jumped by the given amount} The result is valid whether or
+         * not this leap second caused the jump.
          */
         Duration error(Duration stepped) {
             return Collections.max(

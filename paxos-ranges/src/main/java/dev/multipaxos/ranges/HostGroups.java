@@ -48,8 +48,8 @@ final class HostGroups implements Groups, AutoCloseable {
 
     /**
      * Creates a {@link Caller} that uses the given clock. A clock without an error bound is ignored, because it is no
-     * better than the hosts' clock. A clock with an error bound is read periodically, so that the interval that it
-     * reports stays narrow.
+     * better than the hosts' clock. A clock with an error bound is read periodically, so that its error bound stays
+     * small.
      */
     Caller caller(IntervalClock clock, Duration deadline) {
         if (clock.isBounded()) {

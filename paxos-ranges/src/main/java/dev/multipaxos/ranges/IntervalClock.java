@@ -55,7 +55,8 @@ public interface IntervalClock {
 
     /**
      * {@return the default clock, which needs no error bound and never delays a commit} Timestamps follow the hosts'
-     * clocks. If a client has already seen a higher timestamp, new timestamps continue from that higher value instead.
+     * clocks. If a client has already seen a timestamp that is ahead of those clocks, new timestamps continue from that
+     * timestamp.
      */
     static IntervalClock hybrid() {
         return new IntervalClock() {

@@ -101,8 +101,8 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Keeps this server's ranges on disk, so that they can be larger than the heap. By default they are kept in the
-         * heap. A server that already has ranges in the heap moves them to the store when it starts. Set the store at
-         * every later start too. Servers with and without a store can be mixed in a cluster.
+         * heap. A server that already has ranges in the heap moves them to the store when it starts. From then on, the
+         * server needs the store at every start. Servers with and without a store can be mixed in a cluster.
          *
          * @param store the store, such as {@code RocksRangeStore.at(directory)} from {@code paxos-rocksdb}
          * @return this
@@ -114,8 +114,8 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Limits the heap that this server uses for the data of its ranges. Without a {@linkplain #store store},
-         * transactions that add data beyond the limit are refused, and the default is 60% of the maximum heap, minus 32
-         * MiB. With a store, the limit is the size of the cache, and the default is a fifth of the maximum heap.
+         * transactions that add data beyond the limit are refused. The default is then 60% of the maximum heap, minus
+         * 32 MiB. With a store, the limit is the size of the cache, and the default is a fifth of the maximum heap.
          *
          * @param bytes the limit; at least 1 MiB
          * @return this
@@ -134,9 +134,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the server's clock. Clients also get the time from this clock. The default is {@link
-         * IntervalClock#hybrid}. A clock with a guaranteed error bound makes views (snapshot reads) include all earlier
-         * results, but only once all servers have such a clock.
+         * Sets the server's clock. Clients also get the time from this clock. The default is
+         * {@link IntervalClock#hybrid}. If all servers have a clock with a guaranteed error bound, a view (a snapshot
+         * read) includes every result that any client received before the view began.
          *
          * @param clock the clock
          * @return this
@@ -147,8 +147,8 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the TLS configuration with which the server connects to hosts that use TLS. The server connects as a
-         * client, and that client must be authorized to propose and to read.
+         * Sets the TLS configuration for the server's own requests. The server connects to the hosts as a client, and
+         * that client must be authorized to propose and to read.
          *
          * @param tls that client's identity and trusted certificates
          * @return this

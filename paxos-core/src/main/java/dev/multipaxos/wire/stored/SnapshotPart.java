@@ -22,7 +22,7 @@ public sealed interface SnapshotPart {
      * @param writtenMillis when the snapshot was written, by the writer's clock; informational only
      * @param configurations the number of configurations that follow, at least one
      * @param sessions the number of sessions that follow the configurations
-     * @param levels the feature levels that all members support
+     * @param levels the cluster's {@link FeatureLevels}, which all members support
      * @param register the membership state at that slot; null if the members are still the initial ones
      * @param instanceId the {@link InstanceId} of the cluster that wrote the snapshot
      * @param metadata the encoded {@link StoredMetadata}; empty if there is none

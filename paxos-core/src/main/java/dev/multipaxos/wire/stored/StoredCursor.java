@@ -59,7 +59,7 @@ public record StoredCursor(String name, long id, long slot, int index, long reta
                         marks.stream().filter(mark -> mark >= toSlot).toList());
     }
 
-    /** {@return a copy with another limit} A new limit counts only the log that is written from now on. */
+    /** {@return a copy with another limit} The log that already exists does not count against a new limit. */
     public StoredCursor limitedTo(long bytes) {
         return bytes == retainedBytesMax ? this : new StoredCursor(name, id, slot, index, bytes, List.of());
     }

@@ -9,7 +9,7 @@ import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
 
 /**
- * The library's replicated metadata, as a snapshot or a state machine's own store holds it.
+ * The library's replicated metadata, in the form that is saved in a snapshot or in a state machine's own database.
  *
  * @param lastNodeId the last node id that the log has assigned, or 0
  * @param cursors the positions of the consumers of the change feed, which is the stream of executed commands

@@ -338,7 +338,7 @@ class BatcherTest {
         assertThat(batcher.propose(driver, 0)).isFalse();
     }
 
-    /** A state machine's timer fires only when a batch advances the time, so an idle leader proposes one. */
+    /** A state machine's timer fires only when a batch advances the time, so an idle leader proposes a batch. */
     @Test
     void a_due_timer_triggers_a_timestamp_batch_unless_commands_are_proposed_anyway() throws Exception {
         long[] millis = {1_700_000_000_000L};
@@ -394,7 +394,10 @@ class BatcherTest {
         assertThat(stamp(2)).isGreaterThan(stamp(1));
     }
 
-    /** The wall clock jumps from 1970 to the current date. The batch of keep-alives already carries the new time. */
+    /**
+     * The wall clock jumps from 1970 to the current date. The leader refreshes all sessions with a batch of
+     * keep-alives, and that batch already carries the new time.
+     */
     @Test
     void a_clock_that_is_set_for_the_first_time_is_adopted_with_the_session_refresh() {
         long[] wall = {0};

@@ -92,7 +92,7 @@ class ClientOutcomesTest {
         assertThat(mailbox.drain()).hasSize(1).first().isInstanceOf(ClientReply.class);
     }
 
-    /** Each result takes 21 bytes in the frame. The rest of the permitted allocation covers the overhead per frame. */
+    /** Each result takes 21 bytes in the frame. The test allows 30 bytes, to cover the overhead per frame. */
     @Test
     void sending_a_result_allocates_no_object_per_result() {
         Mailbox<CallEvents> large = new Mailbox<>(1 << 24);

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests local commands over hundreds of failures. Their retry delays must stay correct, and so must the counts behind
- * two kinds of limit: the window of a session's pending sequence numbers, and the budgets for pending and forwarded
- * requests.
+ * Tests local commands over hundreds of failures. The retry delays must stay correct. So must the window (the range of
+ * a session's pending sequence numbers) and the budgets (the limits on pending and forwarded requests).
  */
 class ProposalRetryTest implements PendingProposals.Target {
 

@@ -214,7 +214,10 @@ class SessionGraceTest {
         assertSessionsLastExactlyOneTimeout(IDS_PER_BATCH);
     }
 
-    /** A round renews every session once. Log time may then advance by less than one session timeout. */
+    /**
+     * A round renews every session once. After each round, log time is allowed to advance, but by less than one session
+     * timeout.
+     */
     @Test
     void sessions_that_need_several_batches_are_renewed_in_rounds() {
         open(35);
@@ -366,8 +369,8 @@ class SessionGraceTest {
     }
 
     /**
-     * The keep-alives that follow an outage carry a marker. Earlier library versions ignore the marker, and treat every
-     * command as a use of its session.
+     * This version marks the keep-alives that follow an outage. Earlier library versions ignore that mark, and treat
+     * those keep-alives like any other use of a session.
      */
     @Test
     void a_member_of_an_earlier_version_reaches_the_same_session_table_after_outages() throws IOException {

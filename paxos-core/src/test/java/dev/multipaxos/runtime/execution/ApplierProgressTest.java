@@ -182,7 +182,10 @@ class ApplierProgressTest {
         assertThat(looked).containsExactly(0L, 1L);
     }
 
-    /** A witness has no state machine, so it needs a peer's snapshot even for slots that it has already executed. */
+    /**
+     * A witness has no state machine and cannot take its own snapshots. It therefore needs a peer's snapshot even for
+     * slots that it has already executed.
+     */
     @Test
     void a_witness_keeps_a_peer_snapshot_but_ignores_a_duplicate() throws IOException {
         SnapshotStore.Id id = snapshot(3);

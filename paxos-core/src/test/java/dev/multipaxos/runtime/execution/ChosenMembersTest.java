@@ -79,8 +79,8 @@ class ChosenMembersTest {
     }
 
     /**
-     * Slots that the state machine's own store (its database) already reflects are not replayed at a restart. If the
-     * store did not contain the membership, a restarted node would therefore use the initial members.
+     * A restart replays only the slots that are missing from the state machine's own store (its database). If the store
+     * did not contain the membership, a restarted node would therefore use the initial members.
      */
     @Test
     void a_durable_state_machine_keeps_the_membership_across_a_restart() throws IOException {

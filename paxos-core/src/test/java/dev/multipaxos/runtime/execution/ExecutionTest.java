@@ -86,8 +86,8 @@ class ExecutionTest {
     }
 
     /**
-     * The object that passes the payload to the codec takes 24 bytes. The rest of the permitted allocation covers the
-     * overhead per batch.
+     * The object that passes the payload to the codec takes 24 bytes. The test allows 32 bytes, to cover the overhead
+     * per batch.
      */
     @Test
     void executing_a_command_allocates_only_its_payload_object() {

@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 class JournalMetadataTest {
 
     /**
-     * A newer version wrote a peer record with the cluster id. An older version then wrote a record with the peer's
-     * further progress. The record that is rewritten at a trim must contain both the id and the progress.
+     * A peer record stores what this node knows about a peer. A newer version wrote one that includes the cluster id.
+     * An older version then wrote a record with the peer's further progress. The record that is rewritten at a trim
+     * must contain both the id and the progress.
      */
     @Test
     void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {

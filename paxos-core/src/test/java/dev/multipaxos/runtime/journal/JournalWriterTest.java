@@ -82,8 +82,8 @@ class JournalWriterTest {
     }
 
     /**
-     * A refusal bars this data directory from the cluster. The refusal is stored together with the feature levels that
-     * the directory requires.
+     * A stored refusal records that the cluster has barred this data directory. The refusal is stored together with the
+     * feature levels that the directory requires.
      */
     @Test
     void raising_the_required_levels_does_not_erase_a_stored_refusal() throws Exception {

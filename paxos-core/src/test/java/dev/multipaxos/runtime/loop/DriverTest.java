@@ -129,8 +129,8 @@ class DriverTest {
     }
 
     /**
-     * A message's ticket is the number of journal records that must be durable before the message is sent. The saved
-     * state counts tickets from the last durable record.
+     * A message waits until a certain number of journal records are durable. In the driver's saved state, that number
+     * excludes the records that were already durable.
      */
     @Test
     void messages_that_wait_for_an_fsync_can_be_restored_into_another_driver() {

@@ -6,8 +6,8 @@ import dev.multipaxos.wire.stored.LeaseLimit;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how long a restarted node waits for earlier leases to expire, and when it records the maximum duration of the
- * leases that it may grant.
+ * Tests how long a restarted node waits for earlier leases to expire. Also tests at what time the node records the
+ * maximum duration of the leases that it may grant.
  */
 class LeaseClockTest {
 

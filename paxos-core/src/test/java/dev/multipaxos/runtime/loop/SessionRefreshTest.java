@@ -14,8 +14,8 @@ class SessionRefreshTest {
 
     /**
      * A refresh batch holds keep-alives, each of which keeps one session from expiring. The batch is complete if it
-     * covers every session, and its timestamp may then jump ahead by any amount. If a batch wrongly counted as
-     * complete, the missing sessions would expire.
+     * covers every session, and its timestamp is then allowed to jump ahead by any amount. If a batch wrongly counted
+     * as complete, the missing sessions would expire.
      */
     @Test
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {

@@ -135,7 +135,10 @@ class FeatureLevelUpgradeTest {
                 .hasMessageContaining("the cluster has moved to level 8");
     }
 
-    /** The feature level for request services also enables timers, which need the same version on all members. */
+    /**
+     * The feature level for request services also enables timers, and timers need the same application version on all
+     * members.
+     */
     @Test
     void request_services_are_not_enabled_until_all_members_run_the_leaders_application_version() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0);

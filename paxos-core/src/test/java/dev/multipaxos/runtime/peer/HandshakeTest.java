@@ -379,8 +379,8 @@ class HandshakeTest {
     }
 
     /**
-     * An outdated start command has bootstrapped a second cluster with the same bootstrap configuration. Both clusters
-     * have since changed their membership.
+     * Nodes were started with the cluster's original configuration, and have bootstrapped a second cluster. Both
+     * clusters have since changed their membership.
      */
     @Test
     void a_peer_with_a_different_first_membership_change_belongs_to_another_cluster() {

@@ -211,7 +211,7 @@ class SessionTableTest {
                 .hasMessageContaining("has a result outside its window: command 65");
     }
 
-    /** Every member must enforce the limit at exactly the same size, because the table is replicated. */
+    /** Every member must enforce the byte limit at exactly the same size, because the table is replicated. */
     @Test
     void results_may_fill_the_byte_limit_exactly() {
         Sessions sessions = new Sessions(RULES);

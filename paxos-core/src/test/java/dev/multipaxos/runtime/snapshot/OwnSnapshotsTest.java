@@ -276,7 +276,8 @@ class OwnSnapshotsTest {
 
     /**
      * A new snapshot is unverified (not yet known to be restorable) for a verification period, during which the log is
-     * kept. Here the journal is first trimmed because the state machine's own store covers the slots.
+     * kept. In this test, the journal is trimmed before any snapshot exists, because the state machine's own store
+     * covers the slots.
      */
     @Test
     void earlier_trims_do_not_shorten_the_verification_period_of_a_snapshot() throws Exception {

@@ -39,9 +39,7 @@ class SnapshotVerificationTest {
         assertThat(node.trimmedUpTo()).isEqualTo(20);
     }
 
-    /**
-     * Only the first snapshot waits. The second is promoted at once, although the node has never restored a snapshot.
-     */
+    /** The second snapshot is promoted at once, although the node has never restored a snapshot. */
     @Test
     void the_first_snapshot_of_a_new_node_stays_unverified_for_the_long_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -109,7 +107,7 @@ class SnapshotVerificationTest {
         assertThat(node.trims).isEmpty();
     }
 
-    /** The state machine has read the whole peer snapshot, so the next snapshot gets the short period. */
+    /** The state machine has shown that it can restore a snapshot, so the next snapshot gets the short period. */
     @Test
     void a_successful_restore_of_a_peer_snapshot_cancels_the_effect_of_an_earlier_failed_restore() throws Exception {
         store.dismissed = true;
@@ -155,9 +153,9 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Ends the verification of a partly read snapshot of slot 5, after the log has been trimmed up to slot 3. Returns
-     * the slot of the snapshot that is then in use. {@code bytes} is the length of the previous snapshot, of slot 3.
-     * Any length other than ten makes that snapshot corrupt.
+     * Ends the verification period of the snapshot of slot 5, which the state machine has read only in part. The log is
+     * already trimmed up to slot 3. Returns the slot of the snapshot that is then in use. {@code bytes} is the length
+     * of the previous snapshot, of slot 3. Any length other than ten makes that snapshot corrupt.
      */
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);

@@ -132,8 +132,8 @@ class CatalogMachineTest {
     }
 
     /**
-     * Format 1 did not store the wanted number of replicas. The upgrade assumes that a group with fewer than three
-     * replicas lacked hosts if the group was created on all initial hosts. Only such a group grows.
+     * Format 1 did not store the wanted number of replicas. If a group has fewer than three replicas and was created on
+     * all initial hosts, the upgrade assumes that there were too few hosts for it. Only such a group grows.
      */
     @Test
     void after_the_upgrade_a_small_group_grows_only_if_it_may_have_lacked_hosts() {
@@ -221,7 +221,7 @@ class CatalogMachineTest {
         assertThat(done(new Cancel("g"))).as("nothing is left to cancel").isZero();
     }
 
-    /** The group is removed while it grows from one host to three. Its first host alone may still be a quorum. */
+    /** The group is removed while it grows from one host to three. Its first host alone might still be a quorum. */
     @Test
     void the_name_of_a_growing_group_stays_reserved_while_its_former_hosts_may_serve() {
         bootstrap("", "", "");
@@ -467,7 +467,7 @@ class CatalogMachineTest {
         return checksum.getValue();
     }
 
-    /** {@return the group id and the member id of each replica that its host keeps} */
+    /** {@return the group id and the member id of the newest replica of each group on each host} */
     private Set<List<Integer>> runningMembers() {
         return catalog.groups().stream()
                 .flatMap(group -> group.placements().stream()

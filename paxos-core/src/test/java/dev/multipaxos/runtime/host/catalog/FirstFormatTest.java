@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that a catalog (the list of all groups and their hosts) of format 1 behaves exactly as in the versions that
- * knew no other format. During a rolling upgrade, those versions execute the same log and compare its results with this
- * version's.
+ * knew no other format. During a rolling upgrade, those versions and this version execute the same log and compare
+ * their results.
  */
 class FirstFormatTest {
 
