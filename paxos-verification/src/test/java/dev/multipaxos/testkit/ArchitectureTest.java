@@ -58,8 +58,8 @@ class ArchitectureTest {
     private static final String ANNOTATIONS = "org.jspecify.annotations";
 
     /**
-     * The subpackages in dependency order: each subpackage may use only the subpackages that are listed before it. ""
-     * is the parent package itself.
+     * The subpackages in dependency order: each subpackage may use only the subpackages that are listed before it. The
+     * empty name stands for the parent package itself.
      */
     private static final Map<String, List<String>> LAYERS = Map.of(
             RUNTIME,

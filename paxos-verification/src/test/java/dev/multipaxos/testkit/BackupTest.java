@@ -350,8 +350,8 @@ class BackupTest {
     }
 
     /**
-     * Models a lagging member that has received a snapshot. All other members are lost before this member restores the
-     * snapshot, so the snapshot is still <i>unverified</i>. The member's journal holds older votes for the same slots.
+     * Models a lagging member that has received a snapshot. The snapshot is still <i>unverified</i> (never restored)
+     * when all other members are lost. The member's journal holds older votes for the same slots.
      */
     @Test
     void a_recovery_prefers_the_unverified_snapshot_of_a_survivor_to_its_votes() throws Exception {

@@ -187,9 +187,9 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * Node 1 is allowed to vote, because a majority of the others have pinned (durably recorded) its storage id, which
-     * identifies its disk. The others then switch to another member list and back. If they forgot the pinned id, a
-     * second node 1 with a different disk could vote too.
+     * A storage id identifies a node's disk. Node 1 is allowed to vote, because a majority of the other nodes have
+     * durably recorded its storage id. Those nodes then switch to another member list and back. If the switch made them
+     * forget that id, a second node 1 with a different disk could vote too.
      */
     @Test
     void a_member_that_reverts_to_a_member_list_remembers_the_storage_ids_recorded_under_that_list() {
@@ -227,8 +227,8 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * A storage id identifies a node's disk. Earlier library versions record a peer's storage id without the cluster to
-     * which the peer belongs.
+     * A storage id identifies a node's disk. Earlier library versions record a peer's storage id, but do not record
+     * which cluster the peer belongs to.
      */
     @Test
     void a_storage_id_recorded_by_an_earlier_version_is_kept_after_a_correction_is_reverted() throws Exception {

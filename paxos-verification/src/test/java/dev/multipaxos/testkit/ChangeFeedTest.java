@@ -194,8 +194,8 @@ class ChangeFeedTest {
             writer.propose(last).join();
             await(() -> seen.contains(last));
             subscription.close();
-            // The closed subscription is still waiting for a new slot. Opening the cursor adds a slot to the log, which
-            // lets the subscription end.
+            // The closed subscription is still waiting for a new slot. Opening the cursor again adds a slot to the log,
+            // which lets the subscription end.
             writer.changeFeed().openCursor("index").join();
             subscription.ended().join();
         }

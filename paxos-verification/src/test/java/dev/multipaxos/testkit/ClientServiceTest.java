@@ -145,8 +145,8 @@ class ClientServiceTest {
     }
 
     /**
-     * A nonce identifies a request to open a session. The node opens a session too, for its own commands, and uses
-     * nonce 0 to mean that it has no such request pending.
+     * A nonce identifies a request to open a session. The node also opens a session for its own commands. Internally,
+     * nonce 0 means that the node is not opening a session.
      */
     @Test
     void a_client_session_opened_with_nonce_zero_is_separate_from_the_session_of_the_node() throws Exception {
@@ -440,7 +440,7 @@ class ClientServiceTest {
         }
     }
 
-    /** A client retries when the response is lost. */
+    /** A client repeats a completed change if the response was lost. */
     @Test
     void retrying_a_completed_membership_change_succeeds() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {

@@ -179,7 +179,7 @@ class FinishKeyRotationTest {
         assertThat(alone(encrypted(1)).propose("first", LONG).join()).isEmpty();
     }
 
-    /** The idle node first reports that the key is missing. */
+    /** Before the rotation, the idle node reports that the key is missing. */
     @Test
     void a_rotation_rescues_the_data_of_a_running_node_whose_key_was_lost() throws Exception {
         supply(1);
@@ -206,7 +206,7 @@ class FinishKeyRotationTest {
     }
 
     /**
-     * Here no rotation is requested. The node keeps its unencrypted journal until a restart has shown that its
+     * This test requests no rotation. The node keeps its unencrypted journal until a restart has shown that its
      * snapshots can be restored.
      */
     @Test

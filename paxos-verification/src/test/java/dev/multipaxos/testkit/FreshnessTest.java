@@ -61,7 +61,7 @@ class FreshnessTest {
         }
     }
 
-    /** The slot {@code Long.MAX_VALUE} means that the bookmark's slot is unknown. */
+    /** A bookmark holds {@code Long.MAX_VALUE} if its slot is unknown. */
     @Test
     void a_bookmark_without_a_known_slot_makes_a_read_linearizable() {
         try (Cluster cluster = new Cluster(3).startAll()) {

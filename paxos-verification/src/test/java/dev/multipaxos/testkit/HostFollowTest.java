@@ -75,8 +75,8 @@ class HostFollowTest {
 
         @Override
         public void status(FollowStatus status) {
-            // The lag was measured slightly before now, so the time computed here may overstate how far the backup has
-            // got. catchUp() therefore also checks the files.
+            // The backup's lag was measured a moment ago, so the backup might not yet be complete up to the time
+            // computed here. catchUp() therefore also checks the files.
             complete = Instant.now().minus(status.lag());
         }
 
@@ -126,8 +126,8 @@ class HostFollowTest {
     }
 
     /**
-     * {@return whether a group stays quiescent (idle and silent) until the backup next confirms that it has all of the
-     * group's commands}
+     * Waits until the backup next confirms that it has all commands of a group. Returns false if the group stops being
+     * quiescent (idle and silent) before then.
      */
     private boolean isConfirmedWithoutWaking(Follower follower, String name) {
         var group = old.get(1).group(COUNTER, name);

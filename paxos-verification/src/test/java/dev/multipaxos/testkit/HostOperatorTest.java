@@ -91,8 +91,8 @@ class HostOperatorTest {
     @Test
     void a_group_is_found_through_a_host_without_a_replica_and_after_a_move() throws IOException {
         hosts.start(1, 2, 3);
-        // A group is placed only on hosts that are reachable and in the catalog. The first line waits until the hosts
-        // are reachable, and spread() waits until they are in the catalog.
+        // A group is placed only on hosts that are reachable and in the catalog. await() waits until the hosts are
+        // reachable, and spread() waits until they are in the catalog.
         await(() -> hosts.get(1).status().inTouch().size() == 2);
         hosts.get(1).spread().join();
         String name = "a \"b\" \u00e9";

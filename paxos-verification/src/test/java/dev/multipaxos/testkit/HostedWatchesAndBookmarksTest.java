@@ -196,9 +196,9 @@ class HostedWatchesAndBookmarksTest {
             alice.propose(1L, old).join();
         }
         assertThat(hosts.sum(3, "alice")).isEqualTo(20);
-        // The journal records that a slot is chosen only together with the next vote. So submit one more command to the
-        // catalog (the metadata group). Host 3 then records that the group's creation is chosen, and still knows the
-        // group after a restart.
+        // A chosen slot is not marked as chosen in the journal until the next vote is written. So submit one more
+        // command to the catalog (the metadata group). Host 3 then records that the group's creation is chosen, and
+        // still knows the group after a restart.
         hosts.counter(3, "alice").prefer(0).join();
         hosts.counter(3, "alice").snapshot().join();
         hosts.stop(3);

@@ -82,8 +82,8 @@ final class Hosts implements AutoCloseable {
         for (int id : ids) {
             running.put(id, settings.apply(builder(id).types(COUNTER)).start());
         }
-        // An initial host follows no leader until the other hosts have durably recorded its storage id. Wait until
-        // every host knows a leader, because a test must not stop a host any earlier.
+        // An initial host follows no leader until the other hosts have durably recorded its storage id (which
+        // identifies its disk). Wait until every host knows a leader, because a test must not stop a host any earlier.
         if (ids.length >= FOUNDERS) {
             Cluster.await(
                     () -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));

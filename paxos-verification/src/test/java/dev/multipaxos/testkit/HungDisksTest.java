@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 class HungDisksTest {
 
     /**
-     * A disk that starts to hang during an fsync on the event loop. The journal thread also writes periodically. If the
-     * hang started at an arbitrary moment, it might therefore block the journal thread instead of the event loop.
+     * A disk that starts to hang when the event loop calls fsync. A hang at an arbitrary moment might block the journal
+     * thread instead, because that thread also writes periodically.
      */
     private static final class Hanging {
         private final MemoryStorage disk;
@@ -41,7 +41,7 @@ class HungDisksTest {
             this.disk = disk;
         }
 
-        /** {@return a view of the storage that allows the event loop to write, in addition to the journal thread} */
+        /** {@return a view of the storage to which both the event loop and the journal thread can write} */
         DurableStorage storage() {
             return (DurableStorage) Proxy.newProxyInstance(
                     DurableStorage.class.getClassLoader(),
@@ -116,8 +116,8 @@ class HungDisksTest {
     }
 
     /**
-     * While another thread waits for the disk, the event loop keeps sending heartbeats. No follower would notice the
-     * hung disk, so the leader must transfer leadership itself.
+     * In this test, the journal thread waits for the disk, and the event loop keeps sending heartbeats. No follower
+     * would notice the hung disk, so the leader must transfer leadership itself.
      */
     @Test
     void a_leader_whose_disk_hangs_for_long_transfers_leadership_and_reports_the_reason() {

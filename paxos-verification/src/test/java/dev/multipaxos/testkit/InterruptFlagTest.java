@@ -78,8 +78,8 @@ class InterruptFlagTest {
     private static final int VALUE_BYTES = 16 << 10;
 
     /**
-     * The state machine's store reports at most this many slots as durable, so that the last snapshot covers all slots
-     * that were trimmed from the journal.
+     * The state machine's store reports at most this many slots as durable. This keeps the node from trimming the
+     * journal beyond the last snapshot.
      */
     private static final int DURABLE_SLOTS = 40;
 
@@ -98,8 +98,8 @@ class InterruptFlagTest {
     }
 
     /**
-     * Records a callback and sets the interrupt flag. Does nothing for codecs and callbacks that run on the test's
-     * thread while it submits a request.
+     * Records a callback and sets the interrupt flag. Does nothing on the test's own thread while that thread is
+     * submitting a request.
      */
     private void enter(String callback) {
         if (Thread.currentThread().equals(testThread) && submitting) {

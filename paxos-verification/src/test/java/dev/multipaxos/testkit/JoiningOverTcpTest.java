@@ -74,8 +74,8 @@ class JoiningOverTcpTest {
     }
 
     /**
-     * Each member in turn moves to a new address. Its seeds (the addresses that it contacts first) are the original
-     * addresses, on which no member listens after the last move.
+     * Each member in turn moves to a new address. Every member keeps the original addresses as its seeds (the addresses
+     * that it contacts first). After the last move, no member listens on any of them.
      */
     @Test
     void the_last_member_to_move_remembers_the_new_addresses_of_the_others() {
@@ -118,7 +118,10 @@ class JoiningOverTcpTest {
         }
     }
 
-    /** Both nodes find the id free, because both check it before the members know of either node. */
+    /**
+     * Two nodes join with the same id. Both find the id unused, because they check it before the members know of either
+     * node.
+     */
     @Test
     void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_and_reports_why() throws Exception {
         startAll();

@@ -136,8 +136,8 @@ class LostSnapshotsTest {
         List<Long> installed = new CopyOnWriteArrayList<>();
         cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> store(cluster.disk(3), slot, content)));
         assertThat(cluster.counter(3).sum).isGreaterThanOrEqualTo(21);
-        // Wait until the journal is trimmed. Otherwise the node would trim it after the next start, and would record
-        // the snapshot again.
+        // Wait until the journal is trimmed. Each trim records the snapshot in the journal again, so this trim must not
+        // be left to the next start.
         await(() -> cluster.disk(3).trimmedUpTo(1) == slot);
         assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
         assertThat(increment(cluster.node(3))).isEqualTo(22);

@@ -93,8 +93,8 @@ class MembersTest {
         get(cluster.node(leader).members().add(4).future());
         get(cluster.node(4).propose(1L));
         long slot = get(cluster.node(4).snapshot());
-        // The journal records that a slot is chosen only together with the next vote. Any member may lag, so wait for
-        // all members and then propose one more command.
+        // A chosen slot is not marked as chosen in the journal until the next vote is written. Any member may lag, so
+        // wait for all members and then propose one more command.
         Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().log().executedSlot() >= slot));
         Bookmark last = new Bookmark();

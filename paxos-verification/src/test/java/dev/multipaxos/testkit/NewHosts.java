@@ -100,7 +100,7 @@ final class NewHosts implements AutoCloseable {
         return FileStorage.at(directory(id)).withSegmentBytes(Hosts.SEGMENT_BYTES);
     }
 
-    /** Restores every host, closes the restoration, and starts the hosts. */
+    /** Restores every host from {@code restoration}, closes that object, and starts the hosts. */
     NewHosts restore(Restoration restoration) throws IOException {
         try (restoration) {
             for (int id : addresses.keySet()) {

@@ -80,7 +80,7 @@ class NodeMeterTest {
         }
     }
 
-    /** Executions and fsyncs differ from requests: a meter sees them even for commands that were proposed elsewhere. */
+    /** Also checks that a meter sees the executions and fsyncs of commands that were proposed on other nodes. */
     @Test
     void a_meter_sees_only_the_requests_made_on_its_own_node() {
         try (Cluster cluster = new Cluster(3).startAll()) {

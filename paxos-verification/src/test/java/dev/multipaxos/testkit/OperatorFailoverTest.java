@@ -213,8 +213,8 @@ class OperatorFailoverTest {
     }
 
     /**
-     * First, one member is stuck. Then the only member whose address the backup was given stops. The backup must
-     * continue in both cases. Finally a second member stops, and the backup must report that it has stalled.
+     * The backup is given the address of only one member. It must continue when a member is stuck, and also when the
+     * member at that address stops. When a second member stops, the backup must report that it has stalled.
      */
     @Test
     void a_continuous_backup_fails_over_to_a_working_member() throws Exception {

@@ -134,8 +134,8 @@ class OwnStoreTest {
     }
 
     /**
-     * If the lock were released earlier, a restarted node would execute the command that is still running, so the
-     * command would be applied twice.
+     * If the storage were unlocked while {@code apply} is still running, a restarted node would apply the same command
+     * a second time.
      */
     @Test
     void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {

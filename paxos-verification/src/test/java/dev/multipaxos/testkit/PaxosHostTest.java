@@ -240,14 +240,15 @@ class PaxosHostTest {
     }
 
     /**
-     * A host's directory may contain a group of an unknown type. A host cannot use a node's directory, or vice versa.
+     * A directory is unsuitable for a host if it contains a group of an unknown type or belongs to a node. A host's
+     * directory is unsuitable for a node.
      */
     @Test
     void a_start_fails_on_an_unsuitable_data_directory() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        // The journal records that a slot is chosen only together with the next vote. This command makes the host
-        // record the first group's creation as chosen.
+        // A chosen slot is not marked as chosen in the journal until the next vote is written. This command makes the
+        // host record the first group's creation as chosen.
         hosts.get(1).create(COUNTER, "later").join();
         await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);

@@ -60,7 +60,7 @@ class PriorityTest {
         assertThat(failed).isFalse();
         cluster.crash(2);
         awaitLeader(3);
-        start(2, 0); // The priority may change at a restart.
+        start(2, 0); // A restart can change the priority.
         assertThat(cluster.node(2).propose(0L).join()).isPositive();
         awaitLeader(3);
     }

@@ -16,8 +16,8 @@ class PublishedPomsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     /**
-     * An application that imports the BOM gets every version in it, so the BOM must not manage the versions of Jackson,
-     * JUnit or Netty.
+     * An application that imports the BOM inherits every dependency version that the BOM lists, so the BOM must not
+     * list Jackson, JUnit or Netty.
      */
     @Test
     void the_bom_manages_exactly_the_published_modules() throws IOException {

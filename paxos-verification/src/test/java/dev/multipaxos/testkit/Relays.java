@@ -43,7 +43,7 @@ final class Relays implements AutoCloseable {
         return ports.get(id - 1);
     }
 
-    /** {@return a client, which the caller closes} */
+    /** {@return a client, which the caller must close} */
     PaxosClient<Long, Long> client() {
         List<String> servers = new ArrayList<>();
         relays.forEach(relay -> servers.add(relay.address()));

@@ -69,7 +69,7 @@ final class Service<C, R> implements AutoCloseable {
         client = newClient();
     }
 
-    /** {@return another client, which the caller closes} */
+    /** {@return another client, which the caller must close} */
     PaxosClient<C, R> newClient() {
         return PaxosClient.builder(commands.apply(0), answers)
                 .servers(addresses)

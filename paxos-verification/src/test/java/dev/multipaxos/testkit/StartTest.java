@@ -54,8 +54,8 @@ class StartTest {
     }
 
     /**
-     * Runs a node to write the given number of commands to its journal. The next start replays either all of these
-     * commands or all but the last.
+     * Runs a node to write the given number of commands to its journal. The next start replays these commands, except
+     * possibly the last, which the journal might not yet mark as chosen.
      */
     private void serve(int commands) {
         try (PaxosNode<Long, Long> node = node().start()) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class StateReaderTest {
 
-    /** Replaces the wrapped counter after each command, like a wrapper that verifies snapshots. */
+    /** A wrapper that replaces its counter with a new instance after each command. */
     private static final class Replacing implements StateMachine<Long, Long>, StateMachineWrapper {
         private Counter counter = new Counter();
 

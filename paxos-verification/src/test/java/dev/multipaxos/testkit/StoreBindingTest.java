@@ -29,7 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that the store of a durable state machine opens only with the data directory that the store belongs to. A
- * store is <i>bound</i> once it has recorded that directory. Also checks that existing data can be imported.
+ * store is <i>bound</i> if it has recorded which directory it belongs to. Also checks that existing data can be
+ * imported.
  */
 @Timeout(180)
 class StoreBindingTest {

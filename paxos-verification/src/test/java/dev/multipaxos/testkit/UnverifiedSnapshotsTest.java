@@ -186,7 +186,7 @@ class UnverifiedSnapshotsTest {
         }
     }
 
-    /** Requests a snapshot on every member and makes it fail with a full disk. */
+    /** Requests a snapshot on every member. Each snapshot fails with a simulated full disk. */
     private void snapshotsFail(int size) {
         for (int id = 1; id <= size; id++) {
             disks[id].failNextSnapshot("no space left on device");
@@ -397,7 +397,7 @@ class UnverifiedSnapshotsTest {
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.WRITES_NOTHING, little, disks[1]))
                 .hasMessageContaining("The next start skips");
-        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // As if a supervisor had restarted the node unnoticed.
+        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // Simulates an automatic restart that nobody notices.
         propose(500);
         await(() -> nodes.get(0).status().snapshot().slot() > 0);
         crashAll(1);

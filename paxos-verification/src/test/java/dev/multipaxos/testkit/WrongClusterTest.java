@@ -59,7 +59,7 @@ class WrongClusterTest {
         return Objects.requireNonNull(node.status().failure());
     }
 
-    /** Seeds are the addresses through which a node joins. The node must not serve the wrong cluster. */
+    /** Seeds are the addresses through which a node joins. */
     @Test
     void a_node_that_joined_the_wrong_cluster_stops_once_its_seeds_are_corrected() {
         PaxosNode<Long, Long> staging = nodes.member("staging", 1, new Counter());

@@ -107,8 +107,8 @@ class ZonesTest {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "zone-" + id));
         }
-        // Make sure that the leader knows the new zones. It knows a member's zone once it has served a read for that
-        // member.
+        // Make sure that the leader knows the new zones. The leader learns a member's zone by the time it serves a read
+        // for that member.
         for (int id = 4; id <= 5; id++) {
             get(cluster.node(id).read(Consistency.LINEARIZABLE, () -> 0L));
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param states the number of distinct states visited
  * @param transitions the number of steps between those states
  * @param depth the number of steps from the initial state to the most distant state, along the shortest path
- * @param nodeStates the number of single-node states that the cluster states are composed of
+ * @param nodeStates the number of distinct states of individual nodes
  * @param nodeSteps the number of distinct combinations of a node state and an input that were run through the real
  *     protocol code
  * @param nanos the elapsed time

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  */
 final class Steps {
 
-    /** The first id of the inputs that are not messages. A message input has the id of its message. */
+    /** Inputs other than messages are numbered from this value. A message uses its own id as its input number. */
     private static final int NON_MESSAGE = 1 << 30;
 
     static final int PROPOSE = NON_MESSAGE;
@@ -146,7 +146,7 @@ final class Steps {
     }
 
     /**
-     * Returns the same node state with fewer {@code prospects} flags. Each flag stands for a kind of event that can
+     * Returns the same node state with the given {@code prospects} flags. Each flag stands for a kind of event that can
      * still happen, such as a crash or a campaign.
      */
     Local with(Local local, int prospects) {
@@ -338,8 +338,8 @@ final class Steps {
     }
 
     /**
-     * Sends the prepares that a leader would send with its next heartbeat. The clock tick that produces them runs on a
-     * copy of the node, so no time passes in the node's own state.
+     * Resends {@code Prepare} to the members that have not responded, as a leader does with its next heartbeat. The
+     * clock tick that produces these messages runs on a copy of the node, so no time passes in the node's own state.
      */
     private Turn ask(NodeState state) {
         Turn later = turn(state);

@@ -32,7 +32,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private final ArrayDeque<Input> readBack = new ArrayDeque<>();
     private Disk disk;
     private long executed;
-    // The number of records that were not yet durable when this turn began, plus the records appended since then.
+    // Counts the records that were not yet durable when this turn began, and the records appended during the turn.
     private long appended;
     private long synced; // the number of those records that are on disk
 

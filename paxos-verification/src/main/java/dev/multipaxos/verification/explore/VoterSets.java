@@ -45,7 +45,7 @@ final class VoterSets {
         return isQuorum(members, voters);
     }
 
-    /** Returns whether these nodes form a quorum in either configuration. */
+    /** Returns whether these nodes form a quorum before or after the membership change. */
     boolean mayChoose(int voters) {
         return isQuorum(before, voters) || isQuorum(after, voters);
     }

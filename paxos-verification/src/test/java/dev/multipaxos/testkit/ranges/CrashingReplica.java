@@ -20,9 +20,9 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * A replica of a range (a group that stores a span of keys). It keeps its state in a store, and writes, flushes and
- * crashes at random. Like a host, it keeps a journal of commands, trims that journal, and replays it after a crash. To
- * its caller it must look exactly like a replica that keeps its state in the heap.
+ * A replica of a range (a group that stores a span of keys). It keeps its state in a store. At random moments it writes
+ * to the store, flushes the store, or crashes. Like a host, it keeps a journal of commands, trims that journal, and
+ * replays it after a crash. To its caller it must look exactly like a replica that keeps its state in the heap.
  */
 final class CrashingReplica implements StateMachine<Request, Answer> {
 

@@ -54,7 +54,7 @@ final class ModelGroup {
 
     /**
      * Applies a command. As in a real group, log time jumps forward if the clock is ahead of it. If the clock is
-     * behind, log time keeps advancing at a slower rate.
+     * behind, log time still advances, but more slowly than real time.
      */
     Answer apply(long nanos, long jumpMicros, Request command) {
         logMicros = Math.max(

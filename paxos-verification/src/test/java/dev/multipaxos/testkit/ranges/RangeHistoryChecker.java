@@ -44,8 +44,8 @@ public final class RangeHistoryChecker {
     }
 
     /**
-     * Records that a member of a range executed a command. No two transactions send equal commands. If an equal command
-     * is recorded again, it is therefore another execution of the same command, and must return the same result.
+     * Records that a member of a range executed a command. No two transactions send equal commands, so two equal
+     * records are two executions of one command. Both must have the same result.
      */
     public void executed(Request command, Answer answer) {
         for (int i = 0; i < answer.getBatchCount(); i++) {

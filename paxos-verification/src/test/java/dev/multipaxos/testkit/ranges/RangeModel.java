@@ -118,8 +118,8 @@ final class RangeModel implements World {
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
         tickNanos = Math.max(8 * delayNanos, Maintenance.TICK.toNanos());
         jumpMicros = random.nextInt(4) == 0 ? JUMPS_MICROS[random.nextInt(JUMPS_MICROS.length)] : 0;
-        // After a clock jump, a commit's timestamp may lie in the future. The commit then waits up to 6 s for that time
-        // to come, so the deadline must be longer than 6 s.
+        // After a clock jump, a commit's timestamp can lie in the future. The commit then waits up to 6 s until that
+        // time, so the deadline must be longer than 6 s.
         deadline = Duration.ofNanos(Math.max(20 * delayNanos, jumpMicros == 0 ? 4_000_000_000L : 10_000_000_000L));
         rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0 && jumpMicros == 0);
         hasStores = random.nextInt(4) == 0;
@@ -229,8 +229,8 @@ final class RangeModel implements World {
     // ---- hosts
 
     /**
-     * Starts a host. Sometimes the host acts as the leader of all ranges, so that two hosts carry out the same transfer
-     * of keys.
+     * Starts a host. Sometimes the host acts as the leader of all ranges, so that it and a range's usual leader both
+     * carry out the same transfer of keys.
      */
     private void startHost(int host) {
         KillableProcess process = new KillableProcess(this);
@@ -270,7 +270,7 @@ final class RangeModel implements World {
             startHost(host);
         } else {
             maintenance.tick();
-            // Most events occur early in a history, so the maintenance may run more often at first.
+            // Most events occur early in a history, so the maintenance can run more often at first.
             long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos;
             later(random.nextLong(nanos / 2, nanos), () -> tick(host, process, maintenance));
         }

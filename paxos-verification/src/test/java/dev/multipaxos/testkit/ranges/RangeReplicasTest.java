@@ -57,7 +57,7 @@ class RangeReplicasTest {
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
 
-    /** A state machine with its codecs, which may all come from another class loader. */
+    /** A state machine with its codecs, possibly loaded by another class loader. */
     private record Replica<C, R>(StateMachine<C, R> machine, Codec<C> requests, Codec<R> answers) {
         Answer apply(At at, Request command) {
             return Messages.ANSWERS.decode(

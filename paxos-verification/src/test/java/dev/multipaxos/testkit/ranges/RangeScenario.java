@@ -74,8 +74,8 @@ public final class RangeScenario {
     }
 
     /**
-     * Starts a client. Some clients start late. Unlike the clients that are already running, they have not yet received
-     * a timestamp from any range.
+     * Starts a client. Some clients start late, so that the history includes a new client that has not yet received any
+     * timestamp.
      *
      * @param shouldContinue a condition that is checked before each operation; the client stops when the condition is
      *     false

@@ -131,8 +131,8 @@ final class RangeTestClient {
     }
 
     /**
-     * Runs a view (a snapshot read) of all keys, a transaction that writes in all ranges, and a get. The future fails
-     * if one of them does.
+     * Reads a snapshot of all keys, writes to all ranges in one transaction, and then reads one key. The future fails
+     * if any of these steps fails.
      */
     CompletableFuture<Void> useAllRanges() {
         return view(Operation.Kind.VIEW, client.view(), 0, Values.KEYS)

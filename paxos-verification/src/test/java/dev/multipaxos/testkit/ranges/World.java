@@ -43,9 +43,9 @@ public interface World {
     Set<Integer> ranges();
 
     /**
-     * {@return an inaccurate clock} The clock's error is either constant and as large as {@code boundMicros} allows, or
-     * is chosen at random within that bound at each reading. If {@code boundMicros} is 0, the clock has no error bound
-     * and is offset by {@code skewMicros}.
+     * {@return an inaccurate clock} {@code boundMicros} is the clock's maximum error. Some clocks are always off by
+     * that maximum, and the others have a new random error at each reading. If {@code boundMicros} is 0, the clock has
+     * no error bound and is offset by {@code skewMicros}.
      */
     default Supplier<Interval> clock(long boundMicros, long skewMicros) {
         int side = random().nextInt(-1, 2);

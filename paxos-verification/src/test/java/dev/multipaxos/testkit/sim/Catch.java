@@ -14,7 +14,8 @@ import java.util.TreeMap;
  * file that {@link PlantedBugsTest} replays. The file is a Markdown page, so that it also serves as documentation.
  *
  * @param name the name of the bug
- * @param check the check that caught the bug with the first seed, identified by the start of its failure message
+ * @param check the check that failed with the first of the {@code seeds}; a check is identified by the start of its
+ *     failure message
  * @param seeds the first two seeds that caught the bug
  * @param tried the number of seeds that were run to find those two seeds
  * @param events the number of events per seed

@@ -10,7 +10,7 @@ final class DamageMutants {
 
     private DamageMutants() {}
 
-    /** Bugs in how a node handles lost journal records for slots above its commit index. */
+    /** Bugs in how a node recovers after losing journal records above its commit index. */
     static List<Mutant> unknown() {
         return List.of(
                 core(
@@ -66,7 +66,7 @@ final class DamageMutants {
                                 "core.ReplayTest.a_corrupt_slot_after_the_chosen_prefix_is_unknown_until_a_later_record_covers_it"));
     }
 
-    /** Bugs in how a node handles lost journal records for slots up to its commit index. */
+    /** Bugs in how a node recovers after losing journal records at or below its commit index. */
     static List<Mutant> rebuilding() {
         return List.of(
                 core(

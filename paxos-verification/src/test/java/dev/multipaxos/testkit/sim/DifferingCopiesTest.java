@@ -20,7 +20,7 @@ class DifferingCopiesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
     /**
-     * The number of seconds to wait until the members have compared their replicas once. Each comparison covers an
+     * The number of seconds in which the members complete one comparison of their replicas. Each comparison covers an
      * interval of ten seconds, and the first command after those ten seconds closes the interval.
      */
     private static final int INTERVAL = 12;

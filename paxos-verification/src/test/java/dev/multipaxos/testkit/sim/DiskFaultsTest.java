@@ -237,8 +237,8 @@ class DiskFaultsTest {
 
     /**
      * On a full disk, the storage renames the preallocated file {@code RESERVE} and uses it as a journal segment. The
-     * simulated disk must then treat the file like any other segment: it never loses the last batch of writes, because
-     * no storage implementation could detect that loss.
+     * simulated disk must then treat the file like any other segment. In particular, the disk must never lose the last
+     * writes to the file, because no storage implementation could detect that loss.
      */
     @Test
     void a_segment_renamed_from_the_reserve_file_loses_a_write_only_if_another_write_follows() throws Exception {

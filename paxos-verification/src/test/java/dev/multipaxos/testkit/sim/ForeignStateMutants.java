@@ -5,7 +5,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs that let a cluster accept stale state or state from elsewhere. Such deliberate bugs are normally caught by
+ * Bugs that let a cluster accept stale state or the state of another cluster. A planted bug is normally caught by
  * replaying a recorded seed of the simulation. However, the runs with recorded seeds never inject the faults that
  * reveal these bugs. Each bug therefore names a test that finds it.
  */

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class ForeignStateTest {
 
     /**
-     * {@return how often each fault and situation occurred in the runs with several seeds} A run throws if a node
-     * accepts foreign state, which is the state of another cluster.
+     * Runs several seeds, and returns how often each fault and each notable situation occurred. A run throws if a node
+     * accepts the state of another cluster.
      */
     private static Coverage run(Fault fault, int seeds) {
         SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))

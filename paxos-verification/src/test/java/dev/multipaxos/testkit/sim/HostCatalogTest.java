@@ -211,7 +211,7 @@ class HostCatalogTest {
                 "the new group opens", world.elections(3), () -> world.host(3).open("b") != null);
     }
 
-    /** Moving a replica from a host to the same host recreates it. That move cannot finish while the host is dead. */
+    /** A replica is recreated by moving it to its current host. That move cannot finish while the host is dead. */
     @Test
     void a_dead_host_whose_replica_is_being_recreated_does_not_block_the_removal_of_the_group() {
         bootstrapWithGroup(3);

@@ -94,8 +94,8 @@ class HostFullDiskTest {
     }
 
     /**
-     * Writes so many small snapshots that they do not fit into the journal segments that the file storage has set
-     * aside.
+     * Writes so many small snapshots that they do not fit into the journal segments that the file storage has
+     * preallocated.
      */
     private static void snapshotAllGroups(SharedJournal journal, long slot) throws IOException {
         for (int group = 1; group <= 30; group++) {

@@ -137,8 +137,8 @@ class HostJournalCompactionTest {
             }
             world.pass(world.elections(1));
             // Stall the host's disk, so that the host's copy of the catalog (the list of groups) drops the group before
-            // the group's files are deleted. After the power loss, the host then has files of a group that it does not
-            // know.
+            // the group's files are deleted. After the power loss, the host then has files of a group that its catalog
+            // does not list.
             world.await(other.runtime().catalogNode().transferLeadership(other.id, SteppedHosts.TIMEOUT));
             host.stall(SteppedHost.STORAGE, world.elections(2));
             host.losePowerIn(operation);

@@ -136,7 +136,7 @@ class HostPlacementSearchTest {
             world.all().forEach(SteppedHost::heal);
             world.all().forEach(SteppedHost::start);
             world.await("all changes end", SteppedHosts.TIMEOUT, this::isSettled);
-            // The catalog (the metadata group) may now repair poorly placed groups by choosing better hosts for them.
+            // The catalog (the metadata group) might now move poorly placed groups to better hosts.
             world.pass(world.elections(4));
             world.await("all repairs end", SteppedHosts.TIMEOUT, this::isSettled);
             long fullHosts = world.catalog().hosts().stream()

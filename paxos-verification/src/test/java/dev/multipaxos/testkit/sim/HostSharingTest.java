@@ -50,8 +50,8 @@ class HostSharingTest {
     }
 
     /**
-     * The test advances simulated time from inside {@code apply}. All simulation steps during that time therefore
-     * behave as if they ran on a second thread.
+     * The test advances simulated time from inside {@code apply}. The rest of the simulation then runs before {@code
+     * apply} returns, as it would on a second thread.
      */
     @Test
     void a_hung_state_machine_is_not_entered_by_a_second_thread_and_blocks_no_other_group() {

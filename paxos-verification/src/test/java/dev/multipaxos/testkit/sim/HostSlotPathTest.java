@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the optimizations that a host uses while many groups are busy. The host's <i>window</i> limits how many groups
- * have a slot in flight: a group needs one of the window's <i>places</i> to propose. A <i>steady</i> group, which has a
- * stable leader and only replicates commands, skips most steps of the event loop. Its leader also defers the
- * <i>announcement</i> that a slot is chosen, so that the next proposal can carry it.
+ * have a slot in flight: a group needs one of the window's <i>places</i> to propose. A group is <i>steady</i> if it has
+ * a stable leader and only replicates commands. Such a group skips most steps of the event loop. Its leader also defers
+ * the <i>announcement</i> that a slot is chosen, so that the next proposal can carry it.
  */
 class HostSlotPathTest {
     private static final int PLACES = 32;

@@ -29,9 +29,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group type for the ranges (groups that each store a span of keys) of one simulated host. At any of its starts,
- * the host may switch from keeping the ranges' state in the heap to keeping it in a store. The replicas report each
- * executed command to the checker.
+ * The group type for the ranges (groups that each store a span of keys) of one simulated host. At first, the host keeps
+ * the ranges' state in the heap. At a randomly chosen start, it switches to a store. The replicas report each executed
+ * command to the checker.
  */
 final class HostedRangeType {
 

@@ -29,8 +29,8 @@ class Ledger extends GroupMachine implements StateMachine<Long, Long> {
         SMALL,
         TIMED,
         /**
-         * A group whose snapshots are large enough to be stored as separate files, once the ledger's count has reached
-         * {@code LARGE_FROM}.
+         * A group with large snapshots. After the ledger's count reaches {@code LARGE_FROM}, each snapshot needs its
+         * own file.
          */
         LARGE,
         /** A group whose state machine implements {@code sessionEnded}. */

@@ -83,7 +83,7 @@ record Mutant(String name, String breaks, String file, String original, String r
     /**
      * {@return a copy of this bug that need not be caught yet}
      *
-     * @param why the check or fault that is still missing and would be needed to catch the bug
+     * @param why the missing check or fault without which the bug cannot be caught
      */
     Mutant pendingAs(String why) {
         return new Mutant(name, breaks, file, original, replacement, test, why);

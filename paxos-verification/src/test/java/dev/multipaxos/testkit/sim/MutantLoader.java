@@ -56,7 +56,7 @@ final class MutantLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        // Generated messages have no planted bugs and use no other class of the library, so all loaders share them.
+        // All loaders share the protobuf classes, which have no planted bugs and use no other class of the library.
         if (!name.startsWith(OURS) || name.contains(".proto.")) {
             return super.loadClass(name, resolve);
         }
@@ -64,8 +64,7 @@ final class MutantLoader extends ClassLoader {
             Class<?> loaded = findLoadedClass(name);
             if (loaded == null) {
                 byte[] bytes = bytes(name);
-                // A node reads the code source of classes to compute a fingerprint of its build, so each class must
-                // have one.
+                // Each class needs a CodeSource, from which a node computes a fingerprint of its build.
                 loaded = defineClass(name, bytes, 0, bytes.length, MutantLoader.class.getProtectionDomain());
             }
             return loaded;

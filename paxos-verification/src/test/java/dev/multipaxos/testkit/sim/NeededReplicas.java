@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 
 /**
- * Checks two invariants. The catalog (the metadata group) never tells a host to delete a replica that its group still
- * needs. A witness (a member without a state machine) never leads a group. The check runs every two simulated
- * milliseconds.
+ * Checks two invariants. The catalog (the metadata group) never tells a host to delete a replica that the replica's
+ * group still needs. A witness (a member without a state machine) never leads a group. The check runs every two
+ * simulated milliseconds.
  */
 final class NeededReplicas {
 

@@ -28,8 +28,8 @@ public final class PlantedBugs {
 
     private static final long NANOS_MAX = 60_000_000_000L;
     private static final long REPORT_NANOS = 10_000_000_000L;
-    // How long a search may make no progress. This is wall-clock time, because a bug may loop forever within one
-    // simulated event.
+    // The longest time that a search can go without progress. This is wall-clock time, because a bug can loop forever
+    // within one simulated event.
     private static final long STILL_MILLIS_MAX = 120_000;
     private static final String USAGE = """
             planted-bugs: plants each known bug, and runs consecutive seeds until two of them have caught it.

@@ -67,8 +67,8 @@ final class SteppedHost extends SimulatedHost {
     }
 
     /**
-     * {@return the id of the group whose state machine is being created, or 0 if that state machine is created only to
-     * verify a snapshot}
+     * Returns the id of the group for which the host is creating a state machine. Returns 0 if the host needs the state
+     * machine only to verify a snapshot.
      */
     private int opens(String name) {
         GroupChecker group = opening(name);

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /**
- * Runs one test method and ignores the seed. The only supported JUnit features are {@code BeforeEach} and {@code
- * AfterEach}.
+ * Runs one test method in place of a simulation, and therefore ignores the simulation's seed. The only supported JUnit
+ * features are {@code BeforeEach} and {@code AfterEach}.
  */
 final class TestRun implements LongFunction<@Nullable String> {
 

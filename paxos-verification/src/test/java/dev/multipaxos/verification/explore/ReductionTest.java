@@ -18,10 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the model checker with and without state reduction, its option to skip equivalent states. Both runs must reach
- * the same combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in
- * the names of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's
- * votes below its promised ballot, so the test does not compare those votes.
+ * Runs the model checker with and without state reduction, which skips equivalent states. Both runs must reach the same
+ * combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in the names
+ * of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's votes below
+ * its promised ballot, so the test does not compare those votes.
  */
 class ReductionTest {
 
@@ -53,8 +53,8 @@ class ReductionTest {
     }
 
     /**
-     * {@return the canonical name of a state} The state is named twice, once with the two proposers swapped, and the
-     * name that sorts first is canonical.
+     * {@return the canonical name of a state} The method builds one name for the state as it is, and another with the
+     * two proposers swapped. The name that sorts first is canonical.
      */
     private static String name(Bounds bounds, List<Local> nodes, int[] campaigned) {
         List<Integer> order =
