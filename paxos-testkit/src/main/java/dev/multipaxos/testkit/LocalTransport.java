@@ -54,8 +54,8 @@ final class LocalTransport implements Transport {
     private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the send targets, by peer id
     // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
-    // Maps a peer's id to the number under which its transport is registered in the network. The two may differ if the
-    // peer was started with the builder's cluster(…) method, which takes no node id.
+    // The network registers each transport under a number. This map holds that number for each peer id. Number and id
+    // can differ if the peer was started with the builder's cluster(…) method, which takes no node id.
     private final Map<Integer, Integer> numbers = new ConcurrentHashMap<>();
     private volatile int id;
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();
@@ -338,8 +338,8 @@ final class LocalTransport implements Transport {
     }
 
     /**
-     * Performs the handshake. Neither transport may be closed during the handshake, because a receiver must not be
-     * called after its transport has closed. Returns null if the peer has closed.
+     * Performs the handshake. Returns null if the peer has closed. The network's lock keeps both transports from
+     * closing during the handshake, because a closed transport must not call its {@code Receiver}.
      */
     private @Nullable Verdict handshake(int peer, LocalTransport target) {
         synchronized (network) {

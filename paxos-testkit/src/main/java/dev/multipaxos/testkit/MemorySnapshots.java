@@ -269,8 +269,8 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     /**
-     * Removes superseded snapshots. A corrupt, unverified or unreadable snapshot never supersedes a verified snapshot.
-     * This holds even if no read has detected the fault yet.
+     * Removes superseded snapshots. An unverified snapshot never supersedes a verified one. A corrupt or unreadable
+     * snapshot supersedes none, even if no read has detected the fault yet.
      */
     private void retireOld() {
         for (Stored stored : List.copyOf(all)) {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An in-memory {@link DurableStorage} for tests, with fault injection. The object plays the role of the <i>disk</i>. To
  * simulate a restart, pass the same object to a new node; that node finds all data that the previous node synced. The
- * storage grows until it is trimmed. A trim discards every record that it is allowed to discard, so if a node trims too
- * early, the loss is noticeable immediately.
+ * storage grows until it is trimmed. A trim immediately discards every record that it is allowed to discard. This
+ * exposes a node that trims too early.
  *
  * <p>Thread-safe.
  */
@@ -59,7 +59,8 @@ public final class MemoryStorage implements DurableStorage {
     private final MemorySnapshots snapshots = new MemorySnapshots();
     private final NavigableMap<Long, List<Kept>> bySlot = new TreeMap<>();
     private final Map<Integer, Trim> trims = new HashMap<>();
-    private final Map<Integer, Long> keeps = new HashMap<>(); // bytes to keep, by requesting group
+    // by group: the keepBytes that it passed to trim
+    private final Map<Integer, Long> keeps = new HashMap<>();
     private @Nullable Bytes foundingRecord;
     private Bytes required = Bytes.EMPTY;
     private int owner;

@@ -143,7 +143,7 @@ final class ContractNode implements Receiver {
         return "last events: " + events.subList(Math.max(0, events.size() - 10), events.size());
     }
 
-    /** Sends a request to an address as node 0, and returns the number under which its outcome is recorded. */
+    /** Sends a request to an address as a client (id 0), and returns the number under which its outcome is recorded. */
     long ask(String address, Bytes question) {
         long number;
         synchronized (this) {

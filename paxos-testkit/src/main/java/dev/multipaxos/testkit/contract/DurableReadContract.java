@@ -39,9 +39,9 @@ public abstract class DurableReadContract {
     protected abstract StoragePlace newPlace() throws Exception;
 
     /**
-     * Returns the size of the largest record in these tests, head and body together. The default is 4 MiB. For use in a
-     * node, a storage must support records as large as the node's limit on the size of a value, plus a few hundred
-     * bytes.
+     * Returns the size of the largest record in these tests. A record is appended in two parts, head and body, and the
+     * size includes both. The default is 4 MiB. For use in a node, a storage must support records as large as the
+     * node's limit on the size of a value, plus a few hundred bytes.
      *
      * @return the size in bytes, at least 64 KiB
      */

@@ -23,8 +23,8 @@ public abstract class DurableTrimContract extends DurableReadContract {
     DurableTrimContract() {}
 
     /**
-     * Returns the size of the storage's segments (journal files). The tests use this size to limit how much data may
-     * remain after a trim that makes the whole journal obsolete. The default is 256 KiB.
+     * Returns the size of the storage's segments (journal files). After a trim that makes the whole journal obsolete,
+     * some data is allowed to remain. The tests derive that allowance from this size. The default is 256 KiB.
      *
      * @return the size in bytes
      */

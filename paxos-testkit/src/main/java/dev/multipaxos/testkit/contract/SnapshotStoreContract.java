@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the guarantees of {@link SnapshotStore}. To verify the snapshots of your own storage, write a subclass of this
- * class in addition to your subclass of {@link DurableStorageContract}. Both subclasses use the same kind of storage
- * location.
+ * class in addition to your subclass of {@link DurableStorageContract}. Both subclasses can use the same {@link
+ * StoragePlace} implementation, which provides the <i>location</i> of the stored data.
  *
  * <p>Some tests need a location that can simulate a power loss ({@link StoragePlace#crash}), a failed snapshot write
  * ({@link StoragePlace#failNextSnapshot}) or corruption ({@link StoragePlace#damageSnapshot}). If the location cannot

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A record as a visitor sees it. The record's body is computed from its slot, size and version. */
+/**
+ * A journal record, as a read or a replay returns it. The record's body is computed from its slot, size and version.
+ */
 record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body) {
 
     /** The bytes that are passed to the storage lie inside a larger array, with this much padding on each side. */

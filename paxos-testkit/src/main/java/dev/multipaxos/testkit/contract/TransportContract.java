@@ -461,8 +461,8 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        // This frame is larger than the 64 KiB bulk frames below, so it would not fit if it had to share their full
-        // queue.
+        // This frame is larger than the 64 KiB bulk frames below, so it would not fit into a queue that those frames
+        // have filled.
         Bytes passes = Bytes.wrap(new byte[80 * 1024]);
         two.stall();
         deliverBulk("onBulk: receives a frame from an admitted node", one, two, Bytes.utf8("first"));

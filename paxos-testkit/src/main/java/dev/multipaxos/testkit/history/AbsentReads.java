@@ -14,12 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds dependency edges for reads that found no value in a register. This class handles a register that was without a
- * value in several separate intervals, because it was repeatedly written and deleted. For such a register, the result
- * of a read does not show in which interval the read took place. The only constraint is that the read cannot lie
- * between a write and the next deletion. Trying every possible interval for every read would take exponential time, so
- * an edge is added only if it follows from the existing edges. As a result, the check may miss an anomaly, but it never
- * reports a false anomaly.
+ * Adds dependency edges for reads that found no value in a register. A register that is repeatedly written and deleted
+ * has no value during several separate intervals. A read that found no value could have taken place in any of these
+ * intervals. The only constraint is that the read cannot lie between a write and the next deletion. Trying every
+ * possible interval for every read would take exponential time, so an edge is added only if it follows from the
+ * existing edges. As a result, the check may miss an anomaly, but it never reports a false anomaly.
  */
 final class AbsentReads {
 

@@ -97,8 +97,8 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
     }
 
     /**
-     * {@return the list, formatted for a message; if the list is long, only its end is shown, because reads differ at
-     * the end}
+     * {@return the list, formatted for a message; if the list is long, only its end is shown, because two reads of a
+     * list usually differ only there}
      */
     static String shown(List<?> elements) {
         int hidden = elements.size() - SHOWN_MAX;

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which operations may come next in the order that a {@link Search} builds. A <i>required</i> operation must
  * appear in the order, and an <i>optional</i> operation may be left out. An operation may come next if it is not yet in
- * the order and was invoked before any of the remaining required operations returned. The operations are numbered:
- * first the required operations, then the optional operations. Within each group, the numbers follow the order of
- * invocation.
+ * the order and was invoked before the earliest return among the remaining required operations. The operations are
+ * numbered: first the required operations, then the optional operations. Within each group, the numbers follow the
+ * order of invocation.
  */
 final class Candidates<C, R extends @Nullable Object> {
 
@@ -226,8 +226,8 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * {@return a bit set of the optional operations that are in the order} Operations that could no longer be added are
-     * left out, because they no longer affect the search.
+     * {@return a bit set of the optional operations that are in the order} The set omits those for which {@link
+     * #isLate} is true. The rest of the search could not add them even if they were unused.
      */
     long[] mayTaken() {
         long[] words = mayTaken.clone();

@@ -28,20 +28,20 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private static final int SHOWN_MAX = 20;
 
     /**
-     * The step limit of one attempt is the number of remaining steps divided by this constant. Some steps are therefore
-     * always left for the next attempt.
+     * Shrinking runs many searches, which share one budget of steps. The limit of each search is the remaining budget
+     * divided by this constant, so some steps are always left for the next search.
      */
     private static final int ATTEMPTS = 10;
 
     private final Specification<S, C, R> specification;
     private final Object partition;
+    // the operations that are not excused
     private List<Operation<C, R>> blamed;
-    // `blamed` holds the operations that are not excused. This list holds every operation that was invoked before the
-    // last of those returned.
+    // Every operation that was invoked before the last return in the initial `blamed` list.
     private final List<Operation<C, R>> all;
     private final long end;
     private long stepsLeft;
-    private boolean wereExecuted; // Whether the proof had to assume that the excused operations were executed.
+    private boolean wereExecuted; // whether a search had to assume that the excused operations were executed
 
     /**
      * Creates a counterexample from the operations of one partition. {@code end} is the time of the first response at
@@ -112,8 +112,8 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     // ---- minimization ----
 
     /**
-     * Excuses as many operations as possible. The first pass keeps the operations that returned nearest to {@code end}.
-     * It doubles their number until they show the violation. The second pass tries to excuse chunks of the kept
+     * Excuses as many operations as possible. The first pass keeps only the 1, 2, 4 … operations that returned nearest
+     * to {@code end}, until the kept operations show the violation. The second pass tries to excuse chunks of the kept
      * operations, and halves the chunk size until each chunk is a single operation.
      */
     private void excuse() {

@@ -74,8 +74,9 @@ final class CycleFinder {
 
     /**
      * Searches from one start node after another until the step limit, and returns the shortest cycle found. Normally
-     * the first start node with a usable edge already yields a cycle. The search can fail only if it looks for a cycle
-     * with exactly one anti-dependency (an edge from a reader to a write that the reader did not see).
+     * any edge of the wanted kind inside a strongly connected component yields a cycle. The search can fail only if it
+     * looks for a cycle with exactly one anti-dependency (an edge from a reader to a write that the reader did not
+     * see).
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();

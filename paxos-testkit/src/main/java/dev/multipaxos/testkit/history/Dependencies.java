@@ -22,8 +22,8 @@ final class Dependencies {
         List<RegisterEdges> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
-                // This constructor throws for an invalid history. Run it first, so that an anomaly cannot hide that
-                // error.
+                // This constructor throws for an invalid history. Call it before any check can return an anomaly, which
+                // would hide that error.
                 registers.add(new RegisterEdges(history, key, graph, absentReads));
             }
         }

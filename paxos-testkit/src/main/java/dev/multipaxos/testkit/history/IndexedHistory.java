@@ -94,8 +94,8 @@ final class IndexedHistory {
     }
 
     /**
-     * Marks transactions as having taken effect. The reads of these transactions are then valid. If such a read
-     * returned another transaction's write, that writer must also have taken effect, and is marked too.
+     * Marks transactions as having taken effect. If one of them read another transaction's write, that writer must also
+     * have taken effect, and is marked too.
      */
     void count(List<Integer> tookEffect) {
         tookEffect.forEach(t -> counts[t] = true);
@@ -160,9 +160,9 @@ final class IndexedHistory {
     }
 
     /**
-     * Returns whether a write of unknown outcome may have deleted its key unnoticed. Three conditions must hold: the
-     * write is a deletion, it is its transaction's last write to the key, and no read shows that the transaction took
-     * effect.
+     * Returns whether a write of unknown outcome might have deleted its key, although its transaction does not count.
+     * Three conditions must hold: the write is a deletion, it is its transaction's last write to the key, and no read
+     * shows that the transaction took effect.
      */
     boolean mayHaveDeleted(Written unknown) {
         return unknown.value == null && unknown.isLast && !counts[unknown.by];

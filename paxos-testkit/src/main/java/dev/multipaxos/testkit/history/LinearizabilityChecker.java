@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * search is bounded.
  *
  * <p>An operation of unknown outcome may have taken effect at any time after its invocation, or not at all. The checker
- * ignores operations that are known not to have been executed. If a result can be explained only by such an operation,
- * the result is a violation. A checker is immutable, so it may be used for many histories and on any thread.
+ * ignores operations that are known not to have been executed. A result is therefore a violation if it depends on the
+ * effect of an ignored operation. A checker is immutable, so it may be used for many histories and on any thread.
  *
  * @param <S> the state type
  * @param <C> the command type

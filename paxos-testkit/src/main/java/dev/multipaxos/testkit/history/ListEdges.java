@@ -171,7 +171,8 @@ final class ListEdges {
                         junction,
                         Cause.READ_WRITE,
                         (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
-            } else if (first == null) { // use direct edges, or the reader would precede itself
+            } else if (first == null) {
+                // The reader is an appender too. Use direct edges, since the junction would lead back to the reader.
                 first = own;
                 unread.values().forEach(written -> addMissedEdge(read, written));
             } else { // two transactions missed each other's appends, and one cycle is enough

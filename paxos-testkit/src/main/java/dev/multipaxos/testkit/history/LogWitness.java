@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the log position at which each command was executed and each read ran. The {@link WitnessChecker} checks a
- * history against these positions. A position consists of a slot and an index within that slot's batch. A position that
- * is reported several times is recorded only once. Every replica may therefore report every command that it executes,
- * in any order, and may report the command again after a restart. Do not report commands that are in the log but were
+ * Records the log position of each executed command and of each read. The {@link WitnessChecker} checks a history
+ * against these positions. A position consists of a slot and an index within that slot's batch. A position that is
+ * reported several times is recorded only once. Every replica may therefore report every command that it executes, in
+ * any order, and may report the command again after a restart. Do not report commands that are in the log but were
  * <i>not</i> executed, such as a retried command that the client session recognized as a duplicate.
  *
  * <p>Not thread-safe.

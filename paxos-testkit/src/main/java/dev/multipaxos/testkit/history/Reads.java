@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class Reads<C> {
 
     /**
-     * The most distinct commands that are treated as reads. Verifying a read is costly, so a command qualifies only if
-     * it is frequent: at least one in this many operations must carry that same command.
+     * The maximum number of distinct commands that are treated as reads. Verifying a read is costly, so a command
+     * qualifies only if it accounts for at least {@code 1 / COMMANDS_MAX} of the operations.
      */
     private static final int COMMANDS_MAX = 10;
 

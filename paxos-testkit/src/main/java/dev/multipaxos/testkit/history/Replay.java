@@ -127,8 +127,8 @@ final class Replay {
 
     /**
      * Looks for a deletion that explains why a read found no value. Only deletions by transactions of unknown outcome
-     * are considered. A deletion leaves no value that would identify its transaction. Therefore, if several deletions
-     * could explain the read, none of them is known to have taken effect.
+     * are considered. If exactly one deletion could explain the read, that deletion must have taken effect. If several
+     * could, the read does not show which one took effect.
      */
     private boolean findDeleter(int reader, KeyHistory key, Cell cell) {
         if (cell.writer == reader) {

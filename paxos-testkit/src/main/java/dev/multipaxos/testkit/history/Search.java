@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * asked to ignore, may be placed between its invocation and its return.
  *
  * <p>This is Wing and Gong's backtracking search ("Testing and verifying concurrent objects", 1993). An operation can
- * come next if it was invoked before any of the remaining required operations returned. If the specification
+ * come next if it was invoked before the earliest return among the remaining required operations. If the specification
  * contradicts that operation's result, the search tries another operation. When no operation is left to try, the search
  * backtracks. Lowe's memoization ("Testing for linearizability", 2017) makes the search practical: if two orders
  * contain the same operations and lead to the same state, only the first order is explored further ({@link Visited}). A

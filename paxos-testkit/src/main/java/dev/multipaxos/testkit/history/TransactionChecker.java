@@ -39,7 +39,7 @@ public final class TransactionChecker {
      * smaller timestamp. The two timestamps may be equal if the later transaction is read-only.
      *
      * @param history every transaction that writes, and any number of read-only transactions. The same value may be
-     *     written to a key more than once, unless one of its writers has an unknown outcome.
+     *     written to a key more than once, unless a transaction that writes this value has an unknown outcome.
      * @param order the constraints that the timestamps must respect
      * @param <K> the key type
      * @param <V> the type of elements and values

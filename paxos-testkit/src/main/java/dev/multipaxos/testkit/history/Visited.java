@@ -61,7 +61,7 @@ final class Visited<S extends @Nullable Object> {
 
     private final Set<S> states = new HashSet<>();
     private final Map<Place, List<long[]>> used =
-            // For each `Place`: the first sets of optional operations with which the search reached it.
+            // For each `Place`: up to COMPARED_MAX sets of optional operations with which the search reached it.
             new HashMap<>();
     private final Map<Place, Set<LongBuffer>> usedElse = new HashMap<>(); // any further sets
 

@@ -72,8 +72,8 @@ public final class ClusterSimulation {
     /**
      * Sets the available faults. Each run uses a few of them, or none, depending on its seed.
      *
-     * @param faults the only faults that a run may use. If none are given, no fault is injected before the end of
-     *     the run.
+     * @param faults the only faults that a run may use. If none are given, faults occur only in the checks at the end
+     *     of the run.
      * @return this
      */
     public ClusterSimulation faults(Fault... faults) {

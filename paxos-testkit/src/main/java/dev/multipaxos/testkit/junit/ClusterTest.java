@@ -32,9 +32,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * first seed, or {@code fresh} to choose the first seed at random <tr><td>{@code multipaxos.simulation.events}<td>the
  * number of events per seed </table>
  *
- * <p>A seed produces a different run when this library, the workload or the numeric settings change. A seed that once
- * exposed a bug therefore cannot serve as a regression test. Instead, write a test that reproduces the scenario that
- * the failure message describes.
+ * <p>After a change to this library, the workload or the numeric settings, the same seed produces a different run. A
+ * seed that once exposed a bug therefore cannot serve as a regression test. Instead, write a test that reproduces the
+ * scenario that the failure message describes.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

@@ -231,8 +231,8 @@ abstract class Chaos<P extends SimulatedProcess> {
 
     /**
      * Fills a node's disk and keeps it full for a long time. The disk may therefore still be full when the node starts,
-     * or when the node creates a journal segment. The method often leaves a little free space, to test that the node
-     * notices the shortage before a write fails.
+     * or when the node creates a journal segment. The method often leaves a little free space, to test whether the node
+     * notices the shortage before any write fails.
      */
     private void fillDisk(P node) {
         if (random.nextBoolean()) {

@@ -35,7 +35,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     private StateMachine<C, R> inner;
     private final @Nullable CheckedStore store; // null if the state machine is not durable
-    // for a durable state machine: the copy that ran in the last snapshot test
+    // for a durable state machine: the copy that the last snapshot test restored
     private @Nullable StateMachine<C, R> copy;
     // the last slot that the store held when it was opened; 0 if the store held no slot or the state machine is not
     // durable

@@ -91,8 +91,8 @@ final class CheckedStore {
     }
 
     /**
-     * Flushes the store if it belongs to a {@link ManagedStateMachine}, and waits for the flush so that the simulation
-     * does not depend on its duration.
+     * Flushes the store if it belongs to a {@link ManagedStateMachine}. Waits for the flush, so that the simulation
+     * does not depend on how long the flush takes.
      */
     void flush() {
         if (machine instanceof ManagedStateMachine<?, ?> managed) {

@@ -187,7 +187,7 @@ final class Clients {
         Observer observer = simulation.observer();
         if (failure instanceof PaxosException.Overloaded) {
             observer.hit(Situation.OVERLOADED);
-        } else { // trace all but overloads, which may be numerous
+        } else { // overloads are too numerous to trace
             observer.at(
                     node.id(),
                     Step.Kind.CALL,

@@ -43,8 +43,9 @@ final class ConsensusChecker {
     }
 
     /**
-     * The last ballot that a node used. {@code life} is the number of the run (the time between two restarts) in which
-     * the node used the ballot. {@code fromSlot} is the first slot that the ballot's {@code Prepare} covered.
+     * The last ballot that a node used. {@code life} is the number of the run in which the node used the ballot. A run
+     * lasts from a start to the next stop or crash. {@code fromSlot} is the first slot that the ballot's {@code
+     * Prepare} covered.
      */
     private record Used(Ballot ballot, int life, long fromSlot) {}
 
@@ -172,8 +173,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * Checks a record that became durable. The ballot that a disk records as promised must never decrease, and all
-     * votes for one slot and ballot must have the same value.
+     * Checks a record that became durable. The promised ballot on a disk must never decrease, and all votes for one
+     * slot and ballot must have the same value.
      */
     void durable(DurableFacts facts, Record record) {
         disks.put(facts.node(), facts);

@@ -50,7 +50,8 @@ final class DiskWork {
     }
 
     /**
-     * Runs a non-essential operation. If the operation fails with a disk error, the node need not stop.
+     * Runs an operation whose failure the node can survive. If a disk error occurs and the node keeps running, the
+     * error is cleared.
      *
      * @return whether the node is still running
      */

@@ -88,10 +88,10 @@ final class DurableFacts {
     }
 
     /**
-     * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now,
-     * unless the journal already records such an installation. The check cannot wait for the record's fsync, for two
-     * reasons: the snapshot may be corrupted in the meantime, and the record may survive a power failure even if the
-     * fsync never completes.
+     * Called before the node writes a record of having installed the snapshot of this slot. The snapshot must be on
+     * disk now, unless the journal already records such an installation. The check cannot wait for the record's fsync,
+     * for two reasons: the snapshot may be corrupted in the meantime, and the record may survive a power failure even
+     * if the fsync never completes.
      */
     void checkInstalled(long slot) {
         check(

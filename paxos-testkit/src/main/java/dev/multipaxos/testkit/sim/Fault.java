@@ -148,12 +148,12 @@ public enum Fault {
     /** A host is retired, and its replicas move to other hosts. Only for hosts. */
     RETIRE_HOST;
 
-    /** {@return whether this fault does not exist for standalone nodes} */
+    /** {@return whether this fault exists only for hosts} */
     boolean needsHosts() {
         return compareTo(CLOSED_CONNECTIONS) >= 0;
     }
 
-    /** {@return whether this fault does not exist for hosts} */
+    /** {@return whether this fault exists only for standalone nodes} */
     boolean needsNodes() {
         return switch (this) {
             case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, WIPED_DISK, OLD_DISK, TWIN, UPGRADES -> true;

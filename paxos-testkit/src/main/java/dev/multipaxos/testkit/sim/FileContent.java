@@ -53,7 +53,7 @@ final class FileContent {
 
     /**
      * Turns the file into a journal segment, whose first batch is written at the beginning of the file. This happens to
-     * recycled segments, and to the file that reserves space for use on a full disk.
+     * recycled segments, and to the spare file that the storage keeps in case the disk fills up.
      */
     void becomeJournal() {
         journal = true;

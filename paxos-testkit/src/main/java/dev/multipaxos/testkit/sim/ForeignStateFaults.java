@@ -45,7 +45,7 @@ final class ForeignStateFaults {
         this.joinerId = swarm.nodes() + 1;
     }
 
-    /** {@return whether the id is that of the joining node, which is not a node of the simulation} */
+    /** {@return whether the id is that of the fake joining node in {@link #connectJoiner}} */
     boolean isJoiner(int id) {
         return id == joinerId;
     }

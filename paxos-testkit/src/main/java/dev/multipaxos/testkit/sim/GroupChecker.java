@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupChecker {
 
-    /** An entry of the group's history. {@code what} is a call's number, or stands for a timer or a session's end. */
+    /**
+     * An entry of the group's history. {@code what} is a call's number, or a negative code for a timer or the end of a
+     * session.
+     */
     record Line(long slot, int what, long hash) {}
 
     /** The state of the group when a call began. */

@@ -36,7 +36,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     private final List<String> names;
     private String name = ""; // the group that the current fault targets
 
-    /** Begins to inject faults into the groups that {@code load} calls. */
+    /** Begins to inject faults. They target the groups to which {@code load} sends calls. */
     HostChaos(SimulatedHosts<H> world, HostSwarm swarm, SimulationConfig config, HostLoad load) {
         super(world, swarm, SCHEDULED_FAULTS, config, world.random.split());
         this.world = world;

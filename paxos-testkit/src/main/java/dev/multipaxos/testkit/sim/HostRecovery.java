@@ -29,8 +29,8 @@ final class HostRecovery {
     private static final long TIMER_MILLIS = 10_000;
 
     /**
-     * A group whose timer fires this many times without any call is not expected to become quiescent (idle, without
-     * ticks or messages).
+     * If a group's timer fires this many times while no calls are made, the group is not expected to become quiescent
+     * (idle, without ticks or messages).
      */
     private static final int PERIODIC_TIMERS = 3;
 
@@ -224,7 +224,7 @@ final class HostRecovery {
         List<Settling> waiting =
                 new ArrayList<>(groups().stream().map(Settling::new).toList());
         // Allow more time if clocks have jumped. A clock that jumps ahead looks like an outage. After repeated outages,
-        // a leader keeps proposing to advance log time until the sessions of dead clients have expired.
+        // a leader advances log time with further proposals until the sessions of dead clients have expired.
         Scenario scenario = world.scenario();
         boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
         Duration limit =
@@ -321,7 +321,7 @@ final class HostRecovery {
     }
 
     /**
-     * Like {@link #checkAllServe}, but also checks latency, for groups that have leaders and no faults. Half of the
+     * Like {@link #checkAllServe}, but also checks latency. The groups must have leaders and no faults. Half of the
      * calls must complete within one heartbeat interval, plus one interval per {@link #GROUPS_PER_HEARTBEAT} groups.
      */
     void checkAllServePromptly() {

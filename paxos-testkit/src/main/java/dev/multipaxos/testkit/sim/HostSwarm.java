@@ -106,7 +106,7 @@ record HostSwarm(
         return random.nextInt(losesData() ? REPLICAS : 1, Math.min(REPLICAS_MAX, hosts) + 1);
     }
 
-    /** {@return whether the disk of {@link #lossyHost} may be corrupted, so that every group needs three replicas} */
+    /** {@return whether the disk of {@link #lossyHost} might be corrupted; if so, every group needs three replicas} */
     boolean losesData() {
         return hosts >= REPLICAS && Arrays.stream(Fault.values()).anyMatch(fault -> fault.isDamage() && drew(fault));
     }

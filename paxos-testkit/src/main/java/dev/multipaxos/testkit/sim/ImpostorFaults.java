@@ -78,8 +78,8 @@ final class ImpostorFaults {
     }
 
     /**
-     * Returns whether an impostor of this node may start. Enough other nodes must remain. Bootstrap must also be
-     * complete, because bootstrap needs more nodes than normal operation does.
+     * Returns whether an impostor of this node may start. The intact nodes must still form a quorum without this node.
+     * Bootstrap must also be complete, because bootstrap needs more nodes than normal operation does.
      */
     private boolean mayStrike(SimulatedNode node) {
         long others = simulation.nodes().stream()
@@ -207,7 +207,7 @@ final class ImpostorFaults {
         }
         node.leave();
         if (impostor.isTwin()) {
-            // Stop the original too, because the peers may now take the original for the impostor.
+            // Stop the original too, because the peers might now mistake it for the impostor.
             simulation.node(node.id()).leave();
         }
         return true;

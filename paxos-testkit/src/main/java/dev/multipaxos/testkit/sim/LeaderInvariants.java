@@ -28,10 +28,10 @@ final class LeaderInvariants {
     }
 
     /**
-     * Checks that while one node holds a lease, no other node leads with a higher ballot. The exception is a leader
-     * that was elected by an old configuration (set of members), when the lease holder already knows the new
-     * configuration. Such a leader is harmless. Until the new configuration also elects that leader, the leader can
-     * choose only values that are already chosen.
+     * Checks that while one node holds a lease, no other node leads with a higher ballot. There is one exception: an
+     * old configuration (set of members) elected the other leader, and the lease holder already knows the new
+     * configuration. That leader is harmless, because it can choose no new value until the new configuration also
+     * elects it.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

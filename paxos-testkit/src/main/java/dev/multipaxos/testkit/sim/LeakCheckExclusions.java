@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 
 /**
  * Lists the library's fields that may be non-zero or non-empty in an idle node. {@link LeakCheck} ignores these fields.
- * Times and log positions never return to zero. A field whose name has a suffix from {@code ENDINGS}, such as {@code
- * Nanos} or {@code Slot}, is therefore ignored without being listed.
+ * It also ignores times and log positions, because they never return to zero. Those fields are not listed, but are
+ * recognized by a suffix from {@code ENDINGS}, such as {@code Nanos} or {@code Slot}.
  */
 final class LeakCheckExclusions {
 

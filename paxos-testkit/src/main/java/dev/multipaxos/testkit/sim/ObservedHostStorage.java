@@ -15,7 +15,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps the real storage of a host, and reports each record to the checker of its group when it becomes durable. */
+/** Wraps the real storage of a host. When a record becomes durable, it is reported to its group's checker. */
 final class ObservedHostStorage extends PassingStorage {
 
     private record Written(HostInvariantChecker.Part part, Record record) {}
