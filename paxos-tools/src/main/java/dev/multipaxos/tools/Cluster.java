@@ -141,8 +141,8 @@ record Cluster(
                 // The transport requires queues that can hold the largest frame. The tool never fills them.
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                // The transport lets a whole request take twice the handshake deadline. Set that deadline to half of
-                // the timeout, so that the whole request ends within the timeout.
+                // The transport's time limit for a request is twice the handshake deadline. Use half of the timeout
+                // here, so that the request ends within the timeout.
                 .withHandshakeDeadline(half())
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of each member. Members are contacted at their own addresses and also at the addresses that the user
- * specified, in case this machine reaches the members through a tunnel.
+ * The status of each member. The tool tries the addresses in the membership. It also tries the addresses that the user
+ * specified, because this machine might reach the members only through a tunnel.
  *
  * @param list the membership
  * @param answers the result for each member, by id

@@ -27,7 +27,7 @@ final class DumpCommand extends DirectoryCommand {
     @Option(
             names = "--from",
             paramLabel = "SLOT",
-            description = "print only the records for this slot or a later one; 0 also includes records without a slot")
+            description = "print only the records from this slot on; with 0, records without a slot are printed too")
     private long from = 0;
 
     @Option(

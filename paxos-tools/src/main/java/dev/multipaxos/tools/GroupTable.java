@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionException;
  * make idle groups resume their heartbeats.
  *
  * @param rows the groups, sorted by name
- * @param isComplete false if an authorizer has hidden any group
+ * @param isComplete false if a host omitted groups that this client is not authorized to see
  */
 record GroupTable(List<Row> rows, boolean isComplete) {
 

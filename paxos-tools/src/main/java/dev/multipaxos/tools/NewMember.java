@@ -87,7 +87,7 @@ final class NewMember {
                     + " can break transactions")
     private boolean allowInconsistent;
 
-    /** Applies the options that do not concern the new member. {@code group} is the value of {@code --group}. */
+    /** Applies the options that control which data is restored. {@code group} is the value of {@code --group}. */
     void configure(Restoration restoration, @Nullable String group) throws IOException {
         if (withoutSessions) {
             restoration.withoutSessions();
@@ -112,8 +112,8 @@ final class NewMember {
 
     /**
      * {@return whether the user wants to create a member} The result is true if any of {@code --to}, {@code --node} and
-     * {@code --members} was given. Without any of them, the command only describes the data. A user who forgets just
-     * {@code --to} thus gets an error, instead of a description that looks like a finished restore.
+     * {@code --members} was given. Without any of them, the command only describes the data. One option is enough, so
+     * that a user who forgets {@code --to} gets an error. A description could be mistaken for a finished restore.
      */
     boolean isWanted() {
         return to != null || members != null || node != 0;

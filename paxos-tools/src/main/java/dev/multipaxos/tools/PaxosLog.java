@@ -3,8 +3,7 @@ package dev.multipaxos.tools;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code bin/paxos-log}. It offers only the subcommands of {@link Paxos} that read directories. {@code
- * paxos-log} is the program name under which these subcommands were first provided.
+ * The command {@code bin/paxos-log}. It offers only the subcommands of {@link Paxos} that read directories.
  */
 @Command(
         name = "paxos-log",

@@ -97,7 +97,7 @@ final class PlacementCommands {
             sortOptions = false,
             abbreviateSynopsis = true,
             description =
-                    "For hosts: moves a replica of a group to another host. With the same host twice, it rebuilds the replica.",
+                    "For hosts: moves a replica of a group to another host. If FROM equals TO, the replica is rebuilt.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members move 3 4 --group alice --at h1:7101,h2:7101"})
     static final class Move extends Base {
         @Parameters(index = "0", paramLabel = "FROM", description = "the id of the host that has the replica")

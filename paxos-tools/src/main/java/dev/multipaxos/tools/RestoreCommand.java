@@ -52,7 +52,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Option(
             names = "--live",
-            description = "for hosts: create one group in the running cluster at --at, instead of a new cluster")
+            description = "for hosts: restore one group into a running cluster (see --at), not into a new one")
     private boolean live;
 
     @Parameters(paramLabel = "BACKUP", description = "a backup file, or a directory written by 'paxos backup --follow'")

@@ -62,8 +62,7 @@ final class SafeToStopCommand implements Callable<Integer> {
     }
 
     /**
-     * Evaluates which members are safe to stop, using only the statuses of the members for which the predicate {@code
-     * running} is true.
+     * Evaluates which members are safe to stop. A member's status is used only if {@code running} is true for its id.
      */
     interface Rule {
         StopSafety evaluate(IntPredicate running);

@@ -241,7 +241,7 @@ final class Summary implements DirectoryVisitor {
         return damage;
     }
 
-    /** {@return the highest journal position that is recorded anywhere as durable} */
+    /** {@return the highest journal position that any file in the directory records as durable} */
     long mark() {
         return mark;
     }

@@ -56,7 +56,7 @@ final class TransferCommand implements Callable<Integer> {
             names = "--for",
             paramLabel = "TIME",
             description =
-                    "with --from: how long leadership stays off the host, unless it restarts: 10m (the default), 2h; 0 lets leadership return now")
+                    "with --from: how long the host avoids leading: 10m (the default), 2h; 0 or a restart ends this")
     private @Nullable String period;
 
     @Mixin

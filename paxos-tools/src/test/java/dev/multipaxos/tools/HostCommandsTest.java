@@ -116,7 +116,7 @@ class HostCommandsTest {
         assertThat(result.code()).isEqualTo(code);
     }
 
-    /** Waits until every host has applied the commands of a group, and reports so in its status. */
+    /** Waits until every host's status shows that the host has applied the commands of a group. */
     private void awaitOnAllHosts(String name) {
         for (PaxosHost host : hosts) {
             await(() -> host.groups().stream().anyMatch(group -> group.name().equals(name) && group.chosenUpTo() > 0));
@@ -203,9 +203,8 @@ class HostCommandsTest {
         hosts.get(0).group(COUNTER, "g2").prefer(3).join();
         await(() -> leaderOf("g0") == 1 && leaderOf("g1") == 1 && leaderOf("g2") == 3);
 
-        // The leadership of g0 and g1 moves away from their preferred leader, host 1. An operator transfers the
-        // leadership of g0, so it must stay on host 2. For g1 only the preference changes, so host 1 leads g1 again
-        // once host 1 is preferred again.
+        // Host 1 is the preferred leader of g0 and g1. An operator transfers g0 to host 2, and host 2 must remain its
+        // leader. For g1, the preference changes to host 2 and back, and the leadership follows.
         assertThat(eventually("transfer", "2", "--group", "g0")).contains("host 2 is the leader of group \"g0\"");
         assertThat(eventually("transfer", "--from", "3")).contains("host 3 leads no group");
         hosts.get(0).group(COUNTER, "g1").prefer(2).join();

@@ -47,7 +47,7 @@ class HostDrillIT {
 
     private final Path directory;
     private final List<Process> processes = new ArrayList<>();
-    // Each command adds i + 1 to group i, so a group that is restored under the wrong name is noticed.
+    // In group i, each command adds i + 1. The test therefore notices if a group is restored under the wrong name.
     private final AtomicLongArray acknowledged = new AtomicLongArray(GROUPS);
     private final AtomicLongArray submitted = new AtomicLongArray(GROUPS);
     private volatile boolean isLoaded = true;

@@ -46,7 +46,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
     private int sessionsEnded; // the number of ended sessions that were reported to the machine in this slot
 
     /**
-     * Wraps a machine. {@code found} receives any exception that a query throws. Without this callback, the node would
+     * Wraps a machine. If a query throws an exception, {@code found} reports it as a violation. The node itself would
      * merely pass the exception to the query's caller.
      */
     ObservedMachine(
@@ -194,7 +194,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
     }
 
     /**
-     * {@return whether the commands executed in this incarnation show that a session was opened}
+     * {@return whether any command in this incarnation has succeeded or was a request to open a session}
      */
     boolean hasOpenedSession() {
         return openedSession;

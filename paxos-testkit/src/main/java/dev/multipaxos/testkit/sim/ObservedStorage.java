@@ -35,7 +35,7 @@ final class ObservedStorage extends PassingStorage {
      * @param facts the expected contents of the storage's disk
      * @param invariantChecker receives the durable records
      * @param onCorruption receives the location of each corruption that the scrubber finds
-     * @param isAtFault whether the disk was corrupted, or a read has failed since the node last started
+     * @param isAtFault true if the disk was corrupted, or if a read has failed since the node last started
      * @param takesTwoThreads whether the event loop, and not only the storage thread, may write the journal
      */
     ObservedStorage(

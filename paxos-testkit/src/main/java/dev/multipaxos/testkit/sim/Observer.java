@@ -119,7 +119,7 @@ final class Observer {
         return flight;
     }
 
-    /** Does the same as {@link #traceSent} for a standalone node, and counts the situations that the message shows. */
+    /** Like {@link #traceSent}, but for a standalone node. Also counts any situation that the message reveals. */
     long sent(int from, int to, Message message) {
         long flight = traceSent(from, to, message, "");
         if (message instanceof Message.Accept accept) {
@@ -183,7 +183,7 @@ final class Observer {
         }
     }
 
-    /** Records that a message reaches a running node. {@code before} is the replica before it handles the message. */
+    /** Records that a message reaches a running node. The replica {@code before} has not handled the message yet. */
     void arrives(long flight, int from, int to, Message message, boolean again, boolean earlierLife, Replica before) {
         traceArrived(flight, from, to, message, again, "");
         if (again && ballot(message).isBelow(before.promised())) {

@@ -31,8 +31,8 @@ public final class Place {
     }
 
     /**
-     * {@return the number that identifies the state machine's store} A host passes this number to
-     * {@link dev.multipaxos.GroupType.Factory}. On a standalone node, the number is the node id. It is 0 for a state
+     * {@return the number that identifies the state machine's store} On a host, it is the number that the {@link
+     * dev.multipaxos.GroupType.Factory} receives. On a standalone node, the number is the node id. It is 0 for a state
      * machine that is created only to verify a snapshot.
      */
     public int store() {

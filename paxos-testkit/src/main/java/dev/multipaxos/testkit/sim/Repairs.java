@@ -20,8 +20,8 @@ final class Repairs {
      * Restarts the nodes with corrupted disks.
      *
      * @param simulation the simulation, which no longer injects faults
-     * @param pauseMicros the initial pause between checks of a node. Each check restarts the node, which interrupts any
-     *     snapshot transfer. A transfer may need longer than any fixed pause, so the pause doubles after each check.
+     * @param pauseMicros the initial pause between two restarts. A node is restarted until it finds its disk intact.
+     *     Each restart interrupts any snapshot transfer, so the pause doubles each time, until a transfer can finish.
      */
     Repairs(NodeSimulation simulation, long pauseMicros) {
         this.pauseMicros = pauseMicros;

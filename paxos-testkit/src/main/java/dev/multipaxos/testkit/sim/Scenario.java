@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** Those random choices of a simulation run that control fault injection. Times are in microseconds. */
+/** The random choices that control fault injection in a simulation run. Times are in microseconds. */
 interface Scenario {
 
     /** {@return the enabled faults} */
@@ -16,8 +16,8 @@ interface Scenario {
     Set<Fault> without();
 
     /**
-     * {@return the mean time between two fault injections} Only faults that occur at a point in time count, such as a
-     * crash.
+     * {@return the mean time between two fault injections} This applies only to faults that occur at a point in time,
+     * such as a crash.
      */
     int chaosMicros();
 

@@ -66,7 +66,7 @@ enum ScenarioProfile {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return n, such that one run in n has "duels": the current leader is isolated again and again} */
+    /** {@return n, if one run in n has "duels"} Such a run isolates the current leader again and again. */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }

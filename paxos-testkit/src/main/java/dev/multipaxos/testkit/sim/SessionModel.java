@@ -79,7 +79,7 @@ final class SessionModel {
         long usedAtMillis;
         long usedAsNumber; // the value of a global counter of session uses when this session was last used
         long floor = 1;
-        // Whether the session was opened after the cluster began to execute each session's commands in order.
+        // Whether in-order execution of each session's commands was already enabled when this session was opened.
         boolean alwaysOrdered;
         long lastExecuted;
         // by sequence number; commands below `floor` were acknowledged and are dropped
@@ -349,8 +349,8 @@ final class SessionModel {
     }
 
     /**
-     * {@return whether any session is open after the given slot and has never been renewed by a leader after an outage}
-     * The slot must have been executed.
+     * Looks at the sessions that are open after the given slot, which must have been executed. Returns whether any of
+     * them has never had a grace period, that is, a renewal by a leader after an outage.
      */
     boolean hasSessionWithoutGrace(long slot) {
         return sessionsAfter(slot).stream().anyMatch(session -> !graced.contains(session.id()));

@@ -70,8 +70,8 @@ final class Shrinker {
     }
 
     /**
-     * {@return whether the same check fails in this run, at the same or an earlier event} If so, this run becomes the
-     * smallest known failing run.
+     * {@return whether this run fails the same check as the smallest failing run so far, and fails no later} If so,
+     * this run becomes the smallest failing run.
      */
     private boolean fails(Reproduction smaller) {
         if (runs == RUNS_MAX || events >= EVENTS_MAX || smaller.equals(best.reproduction())) {
@@ -166,7 +166,7 @@ final class Shrinker {
     }
 
     /**
-     * Tries to skip strikes (fault injections) in ever smaller groups: first all strikes, then each half, then each
+     * Tries to skip strikes (fault injections) in ever smaller sets: first all strikes, then each half, then each
      * quarter, and finally each single strike.
      */
     private void fewerStrikes() {

@@ -58,8 +58,8 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     abstract Bytes arrives(SimulatedNetwork.Flight flight);
 
     /**
-     * {@return whether a process has stopped as a result of a connection's handshake, although both sides had accepted
-     * the handshake} This happens when the simulation stops an {@link Impostor} that a peer has admitted.
+     * {@return whether the simulation stopped one of the two processes after their successful handshake} The simulation
+     * usually does this when a peer has admitted an {@link Impostor}.
      */
     boolean endsAtHandshake(int connector, int target) {
         return false;

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory directory that tracks all changes since the last fsync, so that any part of those changes can survive a
- * power loss. Of the changes to the directory itself, either a prefix survives, as in a journaling file system, or an
- * arbitrary subset survives. A power loss may leave each sector of a file in the state that the sector had after any
+ * power loss. Changes to the directory itself survive either in order up to some point, as in a journaling file system,
+ * or as an arbitrary subset. A power loss may leave each sector of a file in the state that the sector had after any
  * one of the writes to it. Killing the process does not change the contents, and unsynced changes remain unsynced.
  *
  * <p>The disk can <i>fail</i> and report an error, or be silently <i>corrupted</i>. The storage must detect corruption
@@ -31,8 +31,8 @@ final class SimulatedDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    // The storage is required to detect a lost journal write only after two fsyncs: the fsync of the lost write, and
-    // the fsync of the next write.
+    // The storage need not detect a lost journal write until two fsyncs have completed: the fsync of the lost write,
+    // and the fsync of the next write.
     private static final int FORCES_UNTIL_MARKED = 2;
 
     private final String path;
@@ -162,9 +162,9 @@ final class SimulatedDisk implements Disk {
     // ---- corruption ----
 
     /**
-     * Corrupts stored data, if any file has a range that may be corrupted. In half of the calls, only journal segments
-     * and snapshots are candidates. These files make up only a small share of the bytes on the disk, so they would
-     * otherwise rarely be picked.
+     * Corrupts stored data, if any file has bytes that the simulation is allowed to corrupt. In half of the calls, only
+     * journal segments and snapshots are candidates. These files make up only a small share of the bytes on the disk,
+     * so they would otherwise rarely be picked.
      */
     void rot(SplittableRandom random) {
         boolean anywhere = random.nextBoolean();
@@ -202,9 +202,9 @@ final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Makes {@link #loseNextWrite} drop the next journal write rather than the next write to any file, and schedules a
-     * power loss after the dropped write. Once enough later data is durable, the storage is required to detect the
-     * missing write. The power is cut at that moment.
+     * Makes {@link #loseNextWrite} drop the next journal write rather than the next write to any file. Also schedules a
+     * power loss two journal fsyncs after the dropped write. From that moment on, the storage is required to detect the
+     * missing write.
      */
     void losePowerWhenMarked() {
         shows = true;

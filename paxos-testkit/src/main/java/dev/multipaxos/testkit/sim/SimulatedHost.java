@@ -43,7 +43,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     private final SimulatedHosts<?> world;
     private final @Nullable JoinConfig joinConfig;
     private final SimulatedClock clock;
-    // The replicas in the current process that have been checked after their start, or that have failed to start.
+    // The replicas that checkOpenedGroups has already seen in the current process, either running or failed.
     private final Set<HostedGroup<?, ?, ?>> checked = new HashSet<>();
     private @Nullable Incarnation incarnation;
     private @Nullable SimulatedTransport transport;

@@ -35,8 +35,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs complete hosts (processes with replicas of many groups) in one thread and in simulated time. The seed and the
- * calls of this class determine the entire run. Subclasses supply the application: its group types and its calls.
+ * Runs complete hosts (processes with replicas of many groups) in one thread and in simulated time. The entire run is
+ * determined by the seed and by the methods that are called on this object. Subclasses supply the application: its
+ * group types and its calls.
  *
  * @param <H> the kind of host
  */
@@ -287,8 +288,8 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     }
 
     /**
-     * Starts an additional host. The new host is given the join information that it would otherwise have received from
-     * a running host.
+     * Starts an additional host. A real host would ask a running host for the information that it needs to join. This
+     * method supplies that information directly.
      */
     H join() {
         int id = hosts.size() + 1;

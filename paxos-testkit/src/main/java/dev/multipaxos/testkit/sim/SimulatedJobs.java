@@ -207,8 +207,8 @@ final class SimulatedJobs {
     // ---- scrubbing ----
 
     /**
-     * Schedules a step of the scrubber. A round is one complete check of the disk. The pauses between steps are short
-     * within a round and long between rounds. The pauses make the scrubber as slow as on a real node.
+     * Schedules a step of the scrubber. A round is one complete check of the disk. As on a real node, the scrubber
+     * pauses briefly between steps, and longer between rounds.
      */
     private void planScrub(int pauseMicros) {
         after(1L + random.nextInt(pauseMicros), Event.Kind.SCRUB, () -> {

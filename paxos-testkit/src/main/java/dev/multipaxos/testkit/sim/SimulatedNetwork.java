@@ -280,7 +280,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** After a node has closed a connection itself, notifies that node that the connection is down. */
+    /** Reports a closed connection to the node that closed it. */
     void notifyDisconnected(SimulatedTransport connector, int peer) {
         SimulatedProcess node = connector.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {

@@ -46,8 +46,8 @@ final class SimulatedNode extends SimulatedProcess {
 
     private int life; // incremented at every start and every crash
     private int version; // the application version
-    // The number of times that the node's size limits were raised by an upgrade. Until the node is allowed to vote, it
-    // keeps the limits that were set at bootstrap.
+    // The number of times that the node's size limits were raised by an upgrade. An upgrade raises them only if the
+    // node is already allowed to vote.
     private int upgrades;
     private long pausedUntil;
     // The latest end time of any pause. Events that a pause has deferred do not run before this time, even if the pause
@@ -109,7 +109,7 @@ final class SimulatedNode extends SimulatedProcess {
 
     /**
      * {@return whether the event loop always fsyncs the journal itself} In a run that allows fsyncs on the event loop,
-     * only some nodes always do so. The other nodes decide anew for each fsync.
+     * the result is true for the nodes with even ids. The other nodes decide anew for each fsync.
      */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
@@ -485,8 +485,8 @@ final class SimulatedNode extends SimulatedProcess {
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
         // A node with a full disk may lead only for two reasons: it is the only member, or it is transferring
-        // leadership. During a membership change, being the only old member or the only new member is enough. When
-        // neither reason applies any longer, the node may lead for one more turn.
+        // leadership. During a membership change, the first reason applies if the node is the only member of either the
+        // old or the new membership. When neither reason applies any longer, the node may lead for one more turn.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(
@@ -555,8 +555,8 @@ final class SimulatedNode extends SimulatedProcess {
             return false;
         }
         if (facts.trimmedUpTo() == 0) {
-            // The journal is still complete, so the node could rebuild the store without its peers. Leave the loss to a
-            // later fault injection.
+            // The journal is still complete, so the node could rebuild the store without its peers. Keep the store for
+            // now; a later call can delete it.
             return true;
         }
         simulation.crash(this, true);

@@ -66,7 +66,8 @@ record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable,
 
     @Override
     public long durableSlot() {
-        store.flush(); // The node calls durableSlot whenever it would flush a ManagedStateMachine's store.
+        // Flush here, because the node calls this method at the points where it would flush a ManagedStateMachine.
+        store.flush();
         long slot = store.durableSlot();
         onDurable.accept(slot);
         return slot;

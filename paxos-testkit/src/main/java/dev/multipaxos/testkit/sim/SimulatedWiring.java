@@ -22,9 +22,9 @@ import java.util.function.LongConsumer;
  */
 final class SimulatedWiring implements Wiring {
 
-    // These two limits bound how far a batch's timestamp may be ahead of the log time (the time derived from earlier
-    // batches). Both include a margin of 500 ms, because a snapshot may advance the log time, and this class notices
-    // the advance only after a delay.
+    // A batch's timestamp is allowed to be this far ahead of the log time (the time derived from earlier batches). Both
+    // limits include a margin of 500 ms, because a snapshot may advance the log time, and this class notices the
+    // advance only after a delay.
     private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;
@@ -165,11 +165,10 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Checks the timestamp of a new batch against the current log time, which is the latest known log time plus the
-     * time that has since passed on the node's clock. A timestamp that is far ahead would expire the client sessions.
-     * Normally, the timestamp may therefore be ahead by at most the largest allowed jump of the wall clock. If the node
-     * has already renewed the sessions, the timestamp may be ahead by up to half the session timeout. The batch that
-     * renews the sessions may have any timestamp.
+     * Checks that a new batch's timestamp is not so far ahead of the current log time that client sessions would
+     * expire. The current log time is the latest known log time plus the time that has since passed on the node's
+     * clock. Normally, the limit is the largest allowed jump of the wall clock. If the node has already renewed the
+     * sessions, the limit is half the session timeout. The batch that renews the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {

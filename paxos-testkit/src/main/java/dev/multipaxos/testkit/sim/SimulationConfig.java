@@ -12,11 +12,11 @@ import java.util.TreeSet;
  * The options from which a simulation run makes its random choices, and the choices that are suppressed. A failure
  * message includes the configuration as text, and {@link #parse} reads that text.
  *
- * <p>There are two ways to exclude a fault. A fault that is missing from {@code faults} is never chosen, but removing a
- * fault from that list changes all other random choices of the run, even with the same seed. A fault that is listed in
- * {@code without} is still chosen, but is then suppressed. Likewise, {@code skipped} suppresses individual strikes (a
- * strike is one injection of a fault). Suppression leaves all other random choices unchanged, so the simulator uses it
- * to shrink a failing run.
+ * <p>There are two ways to exclude a fault. A fault that is missing from {@code faults} is never chosen. However, a
+ * change to {@code faults} also changes all other random choices of the run, even with the same seed. A fault that is
+ * listed in {@code without} is still chosen, but is then suppressed. Likewise, {@code skipped} suppresses individual
+ * strikes (a strike is one injection of a fault). Suppression leaves all other random choices unchanged, so the
+ * simulator uses it to shrink a failing run.
  *
  * @param sizeMin the minimum number of nodes
  * @param sizeMax the maximum number of nodes

@@ -52,8 +52,8 @@ public enum Situation {
     /** An acceptor voted for a value that it knew to be chosen. */
     VOTE_FOR_CHOICE,
     /**
-     * An {@code Accept} arrived for a slot, and the receiver already knew that a different value was chosen in that
-     * slot. The receiver knew of no ballot higher than the ballot of the message.
+     * An {@code Accept} arrived whose ballot was high enough, but the receiver already knew that a different value was
+     * chosen in that slot.
      */
     ACCEPT_OF_ANOTHER_CHOICE,
     /** An {@code Accept} arrived for a slot that the receiver had already dropped from memory. */
@@ -219,7 +219,7 @@ public enum Situation {
      * configuration.
      */
     FOREIGN_DIRECTORY_REFUSED,
-    /** A node was started many times on an old copy of its disk, and reached no peer during those starts. */
+    /** A node was started many times on an old copy of its disk, while it was isolated from its peers. */
     OLD_COPY_STARTED_OFTEN,
     /** A call reached a quiescent group (an idle group that sends no messages) on a host. */
     QUIESCENT_GROUP_CALLED,

@@ -18,7 +18,7 @@ final class SnapshotFacts {
     private final int node;
     private final Map<SnapshotStore.Id, Bytes> written = new HashMap<>(); // complete, but not necessarily durable
     private long upTo; // the slot of the newest durable, verified snapshot
-    private long triedUpTo; // the slot of the newest snapshot that became durable before it was verified
+    private long triedUpTo; // the slot of the newest snapshot ever recorded as durable but unverified
     private long storedUpTo; // the state machine's own store is durable up to this slot
 
     SnapshotFacts(int node) {

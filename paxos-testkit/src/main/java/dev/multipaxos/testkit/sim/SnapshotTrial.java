@@ -130,7 +130,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return machine;
     }
 
-    /** Applies to the copy a command that the original state machine has applied. */
+    /** Applies a command to the copy, because the original has applied it. */
     void applied(Context at, Bytes command, Bytes answer) {
         happened(new Applied(new Place(at), command, answer));
     }

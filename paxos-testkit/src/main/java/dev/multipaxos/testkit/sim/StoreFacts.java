@@ -66,7 +66,7 @@ final class StoreFacts {
     /** Records the slot that the state machine reports as durable. Returns the violation, or null if there is none. */
     @Nullable
     String recordDurable(long slot) {
-        if (slot <= durable) { // the state machine may report too low a slot, for example just after opening
+        if (slot <= durable) { // a slot that is too low is allowed, for example just after opening
             return null;
         } else if (slot > executed()) {
             return "`durableSlot` returned " + slot + ", but the last slot that the store was given is " + executed();

@@ -74,8 +74,8 @@ record Swarm(
     static final int TICK_MICROS = 1_000;
 
     /**
-     * The upper bound for recorded seeds. A <i>recorded seed</i> is a seed whose run finds a deliberately injected bug,
-     * and which a test stores in order to replay that run.
+     * Tests store seeds whose runs find deliberately injected bugs, in order to replay those runs. This is the upper
+     * bound for such <i>recorded seeds</i>.
      */
     private static final long RECORDED_MAX = 1_000_000;
 
@@ -85,9 +85,9 @@ record Swarm(
     private static final int VOTERS_SPARE_TWO = 3; // a cluster with more voters than this can spare two of them
     private static final int FRAME_BYTES_MAX = 1 << 20;
     /**
-     * Faults that are not combined with membership changes. The simulation does not replace a node that loses its disk.
-     * Instead it counts the remaining nodes to make sure that they still form a quorum. That count assumes a fixed
-     * membership.
+     * These faults never occur in a run with membership changes. The simulation does not replace a node that loses its
+     * disk. Instead it counts the remaining nodes to make sure that they still form a quorum. That count assumes a
+     * fixed membership.
      */
     private static final Set<Fault> NEED_FIXED_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
@@ -261,9 +261,9 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run has leadership transfers. The result is always false for seeds from 0 to
-     * {@link #RECORDED_MAX}. A transfer would change the run of a recorded seed, which might then no longer find its
-     * bug. For other seeds, a separate random generator decides.
+     * Decides whether the run has leadership transfers. The result is always false for seeds from 0 to {@link
+     * #RECORDED_MAX}. Tests replay such seeds to find known bugs, and a transfer could change a run so that it misses
+     * its bug. For other seeds, a separate random generator decides.
      */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
@@ -397,8 +397,8 @@ record Swarm(
 
     /**
      * Adds leases. In the simulation, a lease may be longer than the election timeout, although {@code Timing} does not
-     * allow this. With such a long lease, only the lease itself prevents other nodes from being elected. The leader
-     * treats each lease as shorter than it is, to allow for the clock drift of {@link #clockRate}.
+     * allow this. Other nodes then time out while the lease is still valid, and only the lease prevents their election.
+     * The leader treats each lease as shorter than it is, to allow for the clock drift of {@link #clockRate}.
      */
     private static Parameters withLeases(Parameters parameters, double elections, boolean drift) {
         long nanos = (long) (elections * parameters.electionTicks() * TICK_MICROS * 1_000);

@@ -37,10 +37,10 @@ public interface Workload<C, R extends @Nullable Object> {
 
     /**
      * Creates a state machine that may have its own store. If the result is a {@link
-     * dev.multipaxos.DurableStateMachine}, the node treats it as durable. The simulation then kills the process and
-     * cuts the power, even in the middle of a slot or an {@code install}. If the machine's {@code open} method returns
-     * {@code LOST} for a new store, the simulation also occasionally deletes the whole store. An {@link AutoCloseable}
-     * machine is closed when its node stops or crashes.
+     * dev.multipaxos.DurableStateMachine}, the node treats it as durable. Simulated crashes and power losses can then
+     * happen even in the middle of a slot or an {@code install}. If the machine's {@code open} method returns {@code
+     * LOST} for a new store, the simulation also occasionally deletes the whole store. An {@link AutoCloseable} machine
+     * is closed when its node stops or crashes.
      *
      * @param place the owning node, and the directory for state that must survive a restart
      * @return the state machine; by default the result of {@link #stateMachine()}. If you override this method, the

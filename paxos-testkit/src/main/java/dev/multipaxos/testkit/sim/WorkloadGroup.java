@@ -23,7 +23,7 @@ final class WorkloadGroup {
 
     private static final int PADDING_BYTES_MAX = 1_500; // Long commands make the journals grow.
     private static final int LARGE_SNAPSHOT_BYTES = 66 << 10; // too large to be stored in the journal
-    private static final int LARGE_FROM = 5; // the number of history entries from which a snapshot may be large
+    private static final int LARGE_FROM = 5; // a snapshot with fewer history entries is never large
 
     final GroupChecker checker;
     final Load<?, ?> load;

@@ -48,9 +48,8 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
 
     /**
      * Defines one group type per workload, and returns {@code count} group names, which are assigned to the workloads
-     * round-robin. A {@link GroupWorkload} supplies the names of its own groups. The names of the other groups are not
-     * tied to one workload: a group with such a name may be created with any workload that is not a {@code
-     * GroupWorkload}.
+     * round-robin. A {@link GroupWorkload} names its own groups, and those names are used only with that workload. The
+     * remaining names can be used with any workload that is not a {@code GroupWorkload}.
      */
     List<String> define(List<? extends Workload<?, ?>> workloads, int count) {
         List<String> unnamed = new ArrayList<>();

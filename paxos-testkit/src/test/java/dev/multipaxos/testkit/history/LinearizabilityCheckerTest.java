@@ -115,7 +115,7 @@ class LinearizabilityCheckerTest {
                 2L);
     }
 
-    /** Also checks that the call's effect cannot be undone, and cannot precede the call's invocation. */
+    /** Also checks that the effect of such a call cannot be undone, and cannot precede the invocation. */
     @Test
     void a_call_of_unknown_outcome_takes_effect_at_most_once() {
         assertBlames(

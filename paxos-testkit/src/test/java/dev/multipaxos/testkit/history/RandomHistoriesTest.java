@@ -217,8 +217,8 @@ class RandomHistoriesTest {
      * Checks that the counterexample is minimal. The operations in the counterexample are called <i>blamed</i>. An
      * operation is <i>excused</i> if it may be omitted and its response is ignored. An order <i>explains</i> operations
      * if it respects real time and produces their responses. The method checks two conditions. First, no order explains
-     * the blamed operations, even if all other operations are excused. Second, if any one blamed operation is excused
-     * too, some order must explain the remaining blamed operations.
+     * the blamed operations, even if all other operations are excused. Second, as soon as one of the blamed operations
+     * is also excused, some order explains the rest of them.
      */
     private static <S, C, R> void assertBlamesTheFewest(
             Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String description) {

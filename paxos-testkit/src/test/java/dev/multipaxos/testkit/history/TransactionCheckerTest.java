@@ -182,8 +182,8 @@ class TransactionCheckerTest {
     }
 
     /**
-     * The check by dependencies rejects a value that is written twice to one key. The check by timestamps accepts such
-     * a history, provided that the outcomes of both writes are known.
+     * {@code byDependencies} rejects a history that writes the same value twice to one key. {@code byTimestamps}
+     * accepts such a history, provided that the outcomes of both writes are known.
      */
     @Test
     void only_the_timestamp_check_allows_a_value_to_be_written_twice() {

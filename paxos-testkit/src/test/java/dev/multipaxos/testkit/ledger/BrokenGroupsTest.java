@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Simulates hosts whose groups run a ledger (an example state machine). Each test plants one bug, and checks that the
- * failure message names the problem and the group. Where a bug needs a static field, the test uses a variable that all
- * state machines of one run share.
+ * failure message names the problem and the group. Some tests imitate a static field with a variable that all state
+ * machines of one run share.
  */
 class BrokenGroupsTest {
 

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the invariants that apply when the journal refers to a snapshot. Also tests the cases in which those invariants
- * are relaxed because the disk is corrupt.
+ * Tests the invariants that apply when a journal record states that a snapshot was installed. Also tests the cases in
+ * which those invariants are relaxed because the disk is corrupt.
  */
 class WitnessedSnapshotTest {
     private static final int GROUP = 1;

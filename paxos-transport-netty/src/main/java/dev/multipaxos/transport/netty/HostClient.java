@@ -39,12 +39,13 @@ import java.util.function.Consumer;
  * those of a {@link PaxosClient}: a stage that is chained to a future must be fast, or must be chained with one of the
  * {@code Async} methods.
  *
- * <p><b>Failures</b> are those of a {@link PaxosClient}, plus three that are reported before the deadline:
+ * <p><b>Failures</b> are those of a {@link PaxosClient}. In addition, a call fails without waiting for its deadline in
+ * three cases:
  *
  * <ul>
  *   <li>{@link PaxosException.NotHere} if no group has that name;
  *   <li>{@link PaxosException.OutcomeUnknown} if the group was removed while the command was in flight;
- * <li>{@link PaxosException.NodeStopped} if the group has stopped on at least half of its hosts.
+ *   <li>{@link PaxosException.NodeStopped} if the group has stopped on at least half of its hosts.
  * </ul>
  */
 public final class HostClient implements AutoCloseable {
@@ -154,10 +155,10 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Runs a query with {@link Consistency#LOCAL} on the nearest host. Among the hosts that run the group, this is
-         * the host that responds fastest to this client. No leader is needed. If that host disconnects, stops
-         * responding or no longer runs the group, the query goes to another host. A result may therefore be older than
-         * the previous result, and may not reflect this client's own commands.
+         * Runs a query with {@link Consistency#LOCAL} on the nearest host. The nearest host is the one that runs the
+         * group and responds fastest to this client. No leader is needed. If that host disconnects, stops responding or
+         * no longer runs the group, the query goes to another host. A result might therefore be older than the previous
+         * result, and might not reflect this client's own commands.
          *
          * @param query the argument of {@code StateMachine.query}; it may run more than once
          * @param deadline how long to wait for the result
