@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the journal and SQLite's WAL can be truncated even if readers overlap in time. */
+/** Tests that the node's journal and SQLite's WAL can be truncated even if readers overlap in time. */
 class CheckpointsTest {
     private static final int SLOTS_MAX = 400;
     private static final String INSERT_100_MIB =

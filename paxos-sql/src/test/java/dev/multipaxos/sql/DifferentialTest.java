@@ -133,7 +133,7 @@ class DifferentialTest {
         };
         member.idleLockTimeout(Duration.ofMillis(500)) // A caller may hold the lock when its member fails.
                 .node(node -> node.listener(listener)
-                        .limits(Limits.defaults().withAlpha(2).withRing(4)) // No catch-up from memory.
+                        .limits(Limits.defaults().withAlpha(2).withRing(4)) // Few slots stay cached.
                         .retention(Retention.defaults().withKeepBytes(0).withUnverifiedSnapshotLogBytes(0)));
     }
 

@@ -360,8 +360,8 @@ public final class LocalMember implements AutoCloseable {
         }
 
         /**
-         * Throws, to end the session's retries. Every running member considers itself the leader, so this method is
-         * called only on a member that has stopped.
+         * Throws an exception, which ends the session's retries. Every running member considers itself the leader, so
+         * this method is called only on a member that has stopped.
          */
         @Override
         public CompletableFuture<Answer> callLeader(Request request, Duration deadline) {
@@ -373,7 +373,7 @@ public final class LocalMember implements AutoCloseable {
             return stopped == null;
         }
 
-        /** The test decides when the log is upgraded, so the member must not propose the upgrade itself. */
+        /** The test decides when to switch to format 2, so the member must not propose the upgrade itself. */
         @Override
         public boolean isEnabled() {
             return false;

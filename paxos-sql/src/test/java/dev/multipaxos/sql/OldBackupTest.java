@@ -24,8 +24,8 @@ class OldBackupTest {
     private static final Path BACKUP = Path.of("src/test/resources/golden/format-1/backup.paxos");
 
     /**
-     * The migration 002, which the backup has applied. The current version would refuse it, because it drops the table
-     * {@code author}, to which {@code book} refers.
+     * The migration 002, which was applied before the backup was taken. The current version would refuse it, because it
+     * drops the table {@code author}, to which {@code book} refers.
      */
     private static final String REBUILD = """
             CREATE TABLE author_new(name TEXT COLLATE NOCASE PRIMARY KEY);

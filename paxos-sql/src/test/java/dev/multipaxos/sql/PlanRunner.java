@@ -37,8 +37,8 @@ final class PlanRunner {
     }
 
     /**
-     * Runs a plan on a remote client. A client has no method {@code transact}, so a plan for that API runs as an
-     * ordinary transaction in immediate mode.
+     * Runs a plan on a remote client. A client has no method {@code transact}, so a plan that needs that method runs as
+     * an ordinary transaction in immediate mode.
      */
     static Observation run(TransactionPlan plan, SqlClient client) {
         PlanRunner runner = new PlanRunner(plan);

@@ -40,7 +40,7 @@ final class RandomFaults {
         this.awaitProgress = awaitProgress;
     }
 
-    /** {@return the given member, or another one while that is stopped} Any thread may call this. */
+    /** {@return the given member, or another one if the given member is stopped} Any thread may call this. */
     SqlDatabase runningMember(int id) {
         return trio.member(id == stopped ? next(id) : id);
     }
@@ -83,7 +83,7 @@ final class RandomFaults {
         stopped = 0;
     }
 
-    /** Waits for an operation that an election may make fail. */
+    /** Waits for an operation, which might fail because of an election. */
     private static void attempt(CompletableFuture<?> operation) {
         try {
             operation.join();

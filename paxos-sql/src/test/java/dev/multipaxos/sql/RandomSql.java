@@ -211,7 +211,7 @@ final class RandomSql {
     /**
      * Generates the rows of an INSERT. A single row with a foreign key is written as a SELECT, because VALUES would
      * behave differently on the two databases. For VALUES with one row, SQLite checks the foreign key before the
-     * insert, unless the table has triggers. On the leader it always has triggers, which capture the changes. The
+     * insert, unless the table has triggers. On the leader, every table has triggers, which capture the changes. The
      * difference shows in last_insert_rowid(), and in tables with rows that have no parent.
      */
     private String rows(int max) {

@@ -16,10 +16,10 @@ import java.util.Objects;
  * Checks that concurrent transactions were strictly serializable, by replaying them one at a time on plain SQLite.
  *
  * <p>Every transaction that changes the database also appends its id to the table {@code journal}. That table gives the
- * order of these transactions, and shows whether a transaction with an unknown outcome has committed. Other
- * transactions have only read, have failed or were rolled back. Each of them is placed at the earliest suitable point
- * in that order. A point is suitable if it is consistent with the transaction's start and end time, and SQLite gives
- * the same outcomes there.
+ * order of these transactions, and shows whether a transaction with an unknown outcome has committed. The other
+ * transactions were read-only, failed or were rolled back. Each of them is placed at the earliest suitable point in
+ * that order. A point is suitable if it is consistent with the transaction's start and end time, and SQLite gives the
+ * same outcomes there.
  */
 final class SerialReplay {
     private final ReferenceDatabase reference;

@@ -34,7 +34,7 @@ record TransactionPlan(
         }
     }
 
-    /** {@return the transaction that creates the journal and a random schema} It has the id 0. */
+    /** {@return the transaction that creates the table {@code journal} and a random schema} It has the id 0. */
     static TransactionPlan schema(SplittableRandom random) {
         List<String> statements = new ArrayList<>(List.of(JOURNAL, append(0)));
         RandomSql sql = new RandomSql(random);
@@ -47,7 +47,7 @@ record TransactionPlan(
         return new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements);
     }
 
-    /** {@return a transaction that only appends to the journal} */
+    /** {@return a transaction that only appends to the table {@code journal}} */
     static TransactionPlan empty(long id) {
         return new TransactionPlan(id, Api.IMMEDIATE, true, false, true, List.of(append(id)));
     }

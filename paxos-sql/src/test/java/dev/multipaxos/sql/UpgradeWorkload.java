@@ -29,7 +29,7 @@ import java.util.TreeMap;
 /**
  * Generates commands of format 1 (the older protocol), then the upgrade to format 2, and then the batches of competing
  * leaders. Some batches are split into chunks. In format 2, equal databases may have different snapshots, so this class
- * instead compares the members' rows and rowids after every slot.
+ * does not compare snapshots. It compares the members' rows and rowids after every slot.
  */
 final class UpgradeWorkload extends CertifiedWorkload {
     private static final int COMMANDS_BEFORE_UPGRADE = 30;

@@ -49,11 +49,11 @@ import org.slf4j.LoggerFactory;
  * the directory at a time. {@code docs/internals/storage.md} describes the format, and {@code docs/guide/errors.md}
  * describes the errors.
  *
- * <p><b>Threads.</b> The rules of {@link DurableStorage} apply. The appending thread must not be interrupted, because
- * an interrupt closes the file, and the storage then fails. Interrupting the reading thread is allowed. Three
- * background threads run until {@link #close} is called: {@code paxos-storage-spare} preallocates segments, {@code
- * paxos-storage-remove} deletes trimmed segments and replaced snapshots, and {@code paxos-storage-scrub} searches for
- * corruption.
+ * <p><b>Threads.</b> The rules of {@link DurableStorage} apply. The thread that appends records must not be
+ * interrupted, because an interrupt closes the file, and the storage then fails. The thread that reads records may be
+ * interrupted. Three background threads run until {@link #close} is called: {@code paxos-storage-spare} preallocates
+ * segments, {@code paxos-storage-remove} deletes trimmed segments and replaced snapshots, and {@code
+ * paxos-storage-scrub} searches for corruption.
  *
  * <p><b>Errors.</b> If a write or an fsync fails, the storage fails permanently, and every later call throws the same
  * exception. The operation is not retried: once an fsync has failed, a later successful fsync does not prove that the
@@ -208,8 +208,8 @@ public final class FileStorage implements DurableStorage {
 
     /**
      * Sets the size of new journal segments. The default is 64 MiB. The volume must have space for six segments. With
-     * larger segments, the journal starts a new segment less often. With smaller segments, less disk space is reserved
-     * in advance, because the storage reserves the space of up to four segments. Existing segments keep their size.
+     * larger segments, the journal starts a new segment less often. Smaller segments tie up less disk space, because
+     * the storage reserves space for up to four segments in advance. Existing segments keep their size.
      *
      * @param segmentBytes the size in bytes, a multiple of 4,096 from {@link #SEGMENT_BYTES_MIN} to {@link
      *     #SEGMENT_BYTES_MAX}
@@ -407,9 +407,9 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * {@return whether {@link #replay} read the end of the journal with direct I/O} A failed write may leave data that
-     * is only in the page cache. If the file system does not support direct I/O, a restart may find that data and treat
-     * it as durable.
+     * {@return whether {@link #replay} read the end of the journal with direct I/O, which bypasses the page cache} A
+     * failed write may leave data that is only in the page cache. If the file system does not support direct I/O, a
+     * restart may find that data and treat it as durable.
      */
     @Override
     public boolean readsPastCache() {

@@ -47,8 +47,8 @@ final class WriteSet {
     }
 
     /**
-     * {@return the tables that must stay unchanged until the commit} This ensures that a cascading delete reaches only
-     * rows that the transaction has seen. If the delete reached other rows, it could fail on some members only. A
+     * {@return the tables that must stay unchanged until the commit, so that a cascading delete reaches only rows that
+     * the transaction has seen} If the delete reached other rows, it could fail on some members but not on others. A
      * recursive cascade fails if it exceeds SQLite's depth limit, and its depth depends on the order of the rowids.
      * That order differs between members unless the rowid is the key.
      */
@@ -60,8 +60,8 @@ final class WriteSet {
     }
 
     /**
-     * REPLACE deletes a row and inserts it again. Its child rows would have no parent between these two steps, so the
-     * steps are joined into one update.
+     * REPLACE deletes a row and inserts it again. This method joins those steps into one update, because otherwise the
+     * row's children would have no parent between the two steps.
      */
     private static List<ChangedRow> joined(Schema schema, List<ChangedRow> changed) {
         List<ChangedRow> joined = new ArrayList<>();

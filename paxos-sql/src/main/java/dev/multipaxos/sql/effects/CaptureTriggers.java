@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the temporary triggers that report the keys of a table's changed rows. Reporting the key of an unchanged row
- * is harmless, because the row's final image (its stored values) is read afterwards. A key that is known before the
- * change is therefore reported early, by a BEFORE trigger. SQLite runs temporary triggers before all others, so no
- * RAISE in another trigger can skip that report.
+ * is harmless, because the row's final image (its stored values) is read afterwards. A BEFORE trigger can therefore
+ * report a key as soon as it is known, even if the change then fails. SQLite runs temporary triggers before all others,
+ * so no RAISE in another trigger can skip that report.
  *
  * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new
  * one. That search can miss a row if a unique index has an expression or a generated column. The reason is that a
- * BEFORE trigger does not yet know an automatic rowid, and sees values that have no type affinity. For such a table,
- * each version of a row is also copied to a temporary table. Members apply those versions with REPLACE, which deletes
- * the same rows as on the leader.
+ * BEFORE trigger does not yet know an automatic rowid, and sees the values before they are converted to the columns'
+ * types. For such a table, each version of a row is also copied to a temporary table. Members apply those versions with
+ * REPLACE, which deletes the same rows as on the leader.
  */
 final class CaptureTriggers {
     /** The SQL function that reports a changed row. Its arguments are a table id and a rowid. */

@@ -24,7 +24,7 @@ import org.sqlite.Function;
 import org.sqlite.core.Codes;
 
 /**
- * Collects the keys of the changed rows, which {@link CaptureTriggers} report. It turns them into effects: the row
+ * Collects the keys of changed rows from the {@link CaptureTriggers}, and turns those keys into effects: the row
  * changes that the leader replicates to the members.
  */
 final class ChangeTracker {

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks the child tables whose rows were changed through a foreign key action when their parent table was dropped.
- * Applications often rebuild a table by copying it and dropping the original. With foreign keys on, that would silently
- * lose the child's rows, so the commit is refused unless the child is dropped too. A child is identified by its rowid
- * in {@code sqlite_schema}, which a rename keeps. Positions are byte offsets in the {@link EffectLog}.
+ * Tracks the child tables that a DROP TABLE of their parent has changed through a foreign key action. Applications
+ * often rebuild a table by copying it and dropping the original. With foreign keys on, that would silently lose the
+ * child's rows, so the commit is refused unless the child is dropped too. A child is identified by its rowid in {@code
+ * sqlite_schema}, which a rename keeps. Positions are byte offsets in the {@link EffectLog}.
  */
 final class DropCascades {
     private static final long NEVER = Long.MAX_VALUE;

@@ -75,9 +75,7 @@ public final class EffectApplier {
         return changed;
     }
 
-    /**
-     * Stores a chunk, which is a part of a large batch. That batch must be the next one to apply, as in {@link #apply}.
-     */
+    /** Stores a chunk, which is a part of a large batch. That batch must directly follow the last applied batch. */
     public void store(Chunk chunk) throws SQLException {
         String sql = "REPLACE INTO paxos_chunk VALUES(?,?,?)";
         statements.run(
@@ -89,8 +87,7 @@ public final class EffectApplier {
     }
 
     /**
-     * Applies a batch. It must be the batch that the leader executed next after the batch that this member applied
-     * last.
+     * Applies a batch. The leader must have executed it directly on top of this member's last applied batch.
      *
      * @param aloneInTransaction whether nothing else has been written in the open transaction
      * @return null on success; otherwise why every member rejects the batch. No leader produces such a batch
@@ -248,9 +245,9 @@ public final class EffectApplier {
     }
 
     private void replaceSequences(String json) throws SQLException {
-        // Skip an empty list if this member has no sqlite_sequence. With the older command format 1, members could
-        // differ after the last AUTOINCREMENT table was dropped: some kept an empty sqlite_sequence, and others had
-        // none.
+        // Skip an empty list of AUTOINCREMENT counters if this member has no sqlite_sequence. With the older command
+        // format 1, members could differ after the last AUTOINCREMENT table was dropped: some kept an empty
+        // sqlite_sequence, and others had none.
         if (!json.equals("[]") || new Catalog(statements).hasSequences()) {
             statements.run("DELETE FROM main.sqlite_sequence");
             statements.run(

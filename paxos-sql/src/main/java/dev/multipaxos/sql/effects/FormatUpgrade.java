@@ -60,7 +60,8 @@ public final class FormatUpgrade {
 
     /**
      * Makes {@code sqlite_sequence} equal on all members. It can differ on a member that has installed a snapshot.
-     * There, the rows are ordered by name, and the table is missing if the last table with AUTOINCREMENT was dropped.
+     * On such a member, the rows are ordered by name, and the table is missing if the last table with AUTOINCREMENT was
+     * dropped.
      */
     private static void normalizeSequences(StatementCache statements) throws SQLException {
         if (applicationTables(statements).stream()

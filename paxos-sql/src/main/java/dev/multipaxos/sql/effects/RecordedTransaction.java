@@ -50,7 +50,7 @@ public final class RecordedTransaction {
     /**
      * Begins a transaction.
      *
-     * @param migration the migration that the transaction records; null for an ordinary transaction
+     * @param migration the migration that the transaction marks as applied; null for an ordinary transaction
      */
     public RecordedTransaction(Workspace workspace, EffectLog log, Settings settings, @Nullable Migrate migration)
             throws SQLException {
@@ -162,8 +162,8 @@ public final class RecordedTransaction {
         } catch (SQLException e) {
             throw failure(e, statement);
         } catch (SqlFailure e) {
-            // Roll the transaction back if a write has started: SQLite keeps the changes of a statement whose rows are
-            // not read to the end.
+            // If the failed statement has started to write, roll the whole transaction back. SQLite keeps the changes
+            // of a statement whose rows are not read to the end.
             throw started && kind.writes() ? e.rolledBack() : e;
         } finally {
             workspace.interruptWhen(() -> false);

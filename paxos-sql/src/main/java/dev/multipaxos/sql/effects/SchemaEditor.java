@@ -63,7 +63,7 @@ final class SchemaEditor {
         statements.runOnce("SELECT 1 FROM main.sqlite_schema LIMIT 1");
     }
 
-    /** Applies an ALTER TABLE by the procedure that SQLite documents for changes that leave the rows as they are. */
+    /** Applies an ALTER TABLE that changes no rows, by editing {@code sqlite_schema} as SQLite's manual describes. */
     void apply(SchemaEdit edit) throws SQLException {
         long version = statements.value("PRAGMA main.schema_version").getInteger();
         statements.runOnce("PRAGMA writable_schema=ON");

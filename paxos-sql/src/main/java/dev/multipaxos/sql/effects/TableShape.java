@@ -139,7 +139,7 @@ final class TableShape {
         return hasRawText(values) ? selectAll() + where(parameters(values)) : select;
     }
 
-    /** {@return a statement that writes this image, and deletes the stale rows that conflict with it} */
+    /** {@return a statement that writes this image, and deletes any rows that conflict with it} */
     String put(List<Cell> values) {
         return hasRawText(values) ? putWith(parameters(values)) : put;
     }

@@ -76,7 +76,7 @@ public final class Workspace implements AutoCloseable {
      * Begins a batch.
      *
      * @param changesSchema whether the first transaction changes the schema. If so, the triggers that capture changed
-     *     rows are not installed yet, because the transaction may not need them
+     *     rows are installed later, and only if they are needed
      * @return the number of the last applied batch
      */
     public long begin(boolean foreignKeysOff, boolean changesSchema) throws SQLException {

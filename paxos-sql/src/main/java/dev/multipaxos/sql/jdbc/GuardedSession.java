@@ -171,7 +171,7 @@ final class GuardedSession {
     private void release() {
         boolean interrupted = false;
         boolean locked = lock.tryLock();
-        while (!locked) { // A cancellation has no effect if it arrives before the request, so it is repeated.
+        while (!locked) { // Cancel repeatedly: cancelling has no effect until the call has sent its request.
             session.cancel();
             try {
                 locked = lock.tryLock(CANCEL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);

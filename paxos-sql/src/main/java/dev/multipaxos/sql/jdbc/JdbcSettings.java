@@ -257,7 +257,8 @@ public final class JdbcSettings {
     }
 
     private SQLException malformed(String name, String expected) {
-        // Hide the text after '=': with a wrong separator, the value includes later settings, which may be passwords.
+        // Hide the text after '=': if the URL separates its settings with something other than '&', this value includes
+        // the later settings, which may be passwords.
         String shown = values.getOrDefault(name, "").replaceFirst("(?s)=.*", "=…");
         return invalid("the setting " + name + " is '" + shown + "', but must be " + expected);
     }

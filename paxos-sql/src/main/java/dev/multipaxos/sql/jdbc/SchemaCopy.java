@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 
 /**
- * An empty in-memory SQLite database with the schema that a connection sees. It lets sqlite-jdbc compute the metadata.
- * Thread-safe.
+ * An empty in-memory SQLite database with the same schema that the application's connection sees. It lets sqlite-jdbc
+ * compute the metadata. Thread-safe.
  */
 final class SchemaCopy implements AutoCloseable {
     private static final String SCHEMA = "SELECT sql FROM sqlite_master WHERE type <> 'trigger' AND sql IS NOT NULL"

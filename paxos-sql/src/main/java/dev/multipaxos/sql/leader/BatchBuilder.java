@@ -28,15 +28,15 @@ import org.slf4j.LoggerFactory;
  * replicated as a unit. Guarded by the mutex of the {@link Sequencer}.
  *
  * <p>A <i>step</i> is one request of a transaction ({@link Step}). The response {@code LOST} tells the caller that the
- * leader no longer has the transaction, so the caller may replay it. A batch is <i>shared</i> if earlier transactions
- * in it are waiting to commit. To avoid delaying them, the lock holder may be <i>suspended</i>: it is rolled back, and
- * replayed in the next batch ({@link StepRunner}).
+ * leader no longer has the transaction, so the caller may replay it. A batch is <i>shared</i> if the lock holder has
+ * joined it behind finished transactions, which are waiting to commit. To avoid delaying those transactions, the lock
+ * holder may be <i>suspended</i>: it is rolled back, and replayed in the next batch ({@link StepRunner}).
  */
 final class BatchBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
 
     /**
-     * How long the lock holder may be idle while earlier transactions of its batch wait to commit. The holder is then
+     * How long the lock holder may be idle while finished transactions in its batch wait to commit. The holder is then
      * suspended, so that the batch can be proposed.
      */
     private static final long SHARED_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -126,9 +126,9 @@ final class BatchBuilder {
     /**
      * Does one unit of work: grants the lock, runs the holder's next step, evicts an idle holder, or closes the batch.
      *
-     * @param own the step that the calling application thread waits for; null on the sequencer's own thread. The
-     *     sequencer's thread runs any step. An application thread runs another caller's step only in a shared batch,
-     *     where the step's running time is limited
+     * @param own the step that this thread has submitted, if it is an application thread; null on the sequencer's
+     *     thread. The sequencer's thread runs any step. An application thread runs another caller's step only in a
+     *     shared batch, where the step's running time is limited
      * @return false if there is nothing to do now
      */
     boolean advance(Path file, @Nullable Step own) {
@@ -301,7 +301,7 @@ final class BatchBuilder {
     /**
      * Adds a step's statements and results to the history that the leader replays after a suspension. The replay must
      * produce the same rowids, because the caller is not told about the replay and may already have used them. The
-     * history therefore marks every rowid as seen.
+     * history therefore records all rowids, and the replay is checked against them.
      */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
         int executed = 0;

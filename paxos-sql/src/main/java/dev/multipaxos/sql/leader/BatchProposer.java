@@ -73,7 +73,7 @@ final class BatchProposer {
         return done;
     }
 
-    /** A batch failed before its last command was proposed, so the batch cannot take effect. */
+    /** Reports that a batch failed before its last command was proposed, so the batch cannot take effect. */
     private static final class NotProposed extends Exception {
         private static final long serialVersionUID = 1L;
 

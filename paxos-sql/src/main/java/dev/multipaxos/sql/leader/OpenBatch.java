@@ -25,8 +25,8 @@ final class OpenBatch {
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * How long a later transaction may keep running after the batch's first transaction has asked to commit. The later
-     * transaction is then suspended: it is rolled back, and replayed in the next batch.
+     * How long the batch's other transactions may keep running after its first transaction has asked to commit. One
+     * that is still running then is suspended: it is rolled back, and replayed in the next batch.
      */
     private static final long SHARE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

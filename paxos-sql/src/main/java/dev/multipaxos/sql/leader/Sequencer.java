@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Transactions are executed under one mutex, either by the thread {@code paxos-sql-leader} or by a local caller that
  * would otherwise wait for that thread. SQLite has one writer, so the apply thread, which applies the replicated log,
- * takes over the database for each slot that writes. If the sequencer is still building a batch at that moment, another
- * member's batch must have been chosen (committed), and the unfinished batch is discarded.
+ * takes over the database for each slot that writes. If the sequencer is building a batch at that moment, that batch is
+ * discarded. This happens only if another member's batch was chosen (committed).
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
@@ -273,8 +273,8 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * Closes the connection that executes transactions, because the schema or the file is changing. Requires
-     * {@link #beginApply}.
+     * Closes the connection that executes transactions, because the schema or the file is changing. Call {@link
+     * #beginApply} first.
      */
     public void disconnect() {
         mutex.lock();

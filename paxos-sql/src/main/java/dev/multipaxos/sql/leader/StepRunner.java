@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the steps (requests) of the transaction that holds the write lock, within its time and size limits.
  *
- * <p>Transactions are replicated in batches. A transaction <i>shares</i> its batch if earlier transactions in the batch
- * have already asked to commit. Such a transaction must not keep the earlier ones waiting, so it can be suspended: it
- * is rolled back, and replayed at the start of the next batch. Suspension also keeps two kinds of response from
- * reaching the transaction's caller. One is an error that depends on writes that are not chosen (committed) yet. The
- * other is a result that a replay might not reproduce.
+ * <p>Transactions are replicated in batches. A transaction <i>shares</i> its batch if the batch already has
+ * transactions that have asked to commit. The lock holder must not keep those transactions waiting, so it can be
+ * suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended if its caller would
+ * otherwise get one of two kinds of response. One is an error that depends on writes that are not chosen (committed)
+ * yet. The other is a result that a replay might not reproduce.
  */
 final class StepRunner {
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -59,9 +59,9 @@ record OpenDatabase(
     }
 
     /**
-     * Closes the connection and keeps the write-ahead log. Closing the last connection would checkpoint and delete that
-     * log, which is unsafe after a failed fsync. A read-only connection cannot checkpoint, so this method opens one and
-     * closes it last.
+     * Closes the connection and keeps SQLite's write-ahead log. Closing the last connection would checkpoint and delete
+     * that log, which is unsafe after a failed fsync. A read-only connection cannot checkpoint, so this method opens
+     * one and closes it last.
      */
     void closeWithoutCheckpoint() throws SQLException {
         if (statements.connection().isClosed()) {

@@ -26,13 +26,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the results of slots (positions in the replicated log) in the open database. A SQLite transaction holds one or
- * more complete slots. It also stores the last slot's number and the library's entries (the key-value state that the
- * node keeps for itself). A crash therefore rolls back only complete slots, which are then executed again.
+ * more complete slots. The same transaction stores the last slot's number and the library's entries (the key-value
+ * state that the node keeps for itself). A crash therefore rolls back only complete slots, which are then executed
+ * again.
  *
  * <p>SQLite has one writer, so for each SQLite transaction this class takes the database from the {@link Sequencer},
- * which executes the application's transactions on the leader. A slot that changes no rows does not interrupt a busy
- * sequencer, and is instead stored together with a later slot. Until then it is not durable and stays in the journal
- * (the node's write-ahead log). Owned by the apply thread.
+ * which executes the application's transactions on the leader. If the sequencer is busy and a slot changes no rows,
+ * that slot is stored together with a later one. Until then it is not durable and stays in the journal (the node's
+ * write-ahead log). Owned by the apply thread.
  */
 final class SlotStore implements AutoCloseable {
     private final DatabaseFiles files;

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * The database of one member, as its node sees it. This class passes slots and snapshots to the {@link SlotStore},
  * commands to the {@link CommandApplier}, and requests to the {@link MemberServer}.
  *
- * <p>The methods of the state machine run on the apply thread. {@link #close} is called after all others.
+ * <p>The methods of the state machine run on the apply thread. {@link #close} is called last.
  */
 public final class SqlStateMachine
         implements DurableStateMachine<Request, Answer>,
@@ -97,8 +97,8 @@ public final class SqlStateMachine
     }
 
     /**
-     * Forwards requests from the checkpoint thread, which runs SQLite's checkpoints, to the apply thread. If a request
-     * fails, the checkpoint thread repeats it.
+     * Lets the checkpoint thread ask the apply thread to truncate SQLite's write-ahead log or to stop the node. If a
+     * request fails, the checkpoint thread repeats it.
      */
     private final class Wakeups implements Checkpoints.Listener {
         @Override
@@ -114,8 +114,7 @@ public final class SqlStateMachine
 
         /**
          * Stops this node by proposing a no-op command. A state machine can stop its node only by throwing while a slot
-         * is applied, and after a failed fsync {@code apply} throws for any command. The command changes no member's
-         * database.
+         * is applied. After a failed fsync, {@code apply} throws for any command, including this one.
          */
         @Override
         public void syncFailed() {

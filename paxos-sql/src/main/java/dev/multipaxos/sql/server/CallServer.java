@@ -99,7 +99,7 @@ final class CallServer implements AutoCloseable {
         Threads.join(sweeper);
     }
 
-    /** A caller's latest call, and the database snapshots that it reads from. The fields are guarded by this. */
+    /** A caller's latest call, and that caller's open database snapshots. The fields are guarded by this. */
     private final class Caller {
         private final ReadServer reads = handler.newReadServer();
         private long number;

@@ -39,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the sessions of this process and the calls of other processes on one member. Writes go to the leader's
- * sequencer, which executes transactions one at a time. Reads run on read-only SQLite connections. A read from this
- * process runs on the caller's thread, and a read from another process runs on a thread pool.
+ * One member's server, which handles the sessions of this process and the calls of other processes. Writes go to the
+ * leader's sequencer, which executes transactions one at a time. Reads run on read-only SQLite connections. A read from
+ * this process runs on the caller's thread, and a read from another process runs on a thread pool.
  */
 public final class MemberServer implements Endpoint, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberServer.class);

@@ -39,7 +39,7 @@ public final class Cursor implements AutoCloseable {
         return new Cursor(result, null, 0);
     }
 
-    /** {@return the columns and the number of changed rows} A statement without rows has no columns. */
+    /** {@return the columns and the number of changed rows} Only statements that return rows have columns. */
     public Result head() {
         return head;
     }

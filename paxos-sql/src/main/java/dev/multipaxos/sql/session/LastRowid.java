@@ -2,8 +2,8 @@ package dev.multipaxos.sql.session;
 
 /**
  * The value of {@code last_insert_rowid()} after an INSERT. If the leader loses the transaction, the transaction is
- * replayed, and the INSERT may get another rowid. The value may change in this way until the application has read it.
- * One thread at a time may use a session and its rowids.
+ * replayed, and the INSERT might get another rowid. The value is allowed to change in this way until the application
+ * has read it. One thread at a time may use a session and its rowids.
  */
 public final class LastRowid {
     private long value;

@@ -156,7 +156,7 @@ final class LeaderTransaction {
                 .setStep(steps);
     }
 
-    /** Rolls back. If the leader cannot be reached, it releases the lock at the idle timeout. */
+    /** Rolls back. If this request does not arrive, the leader releases the write lock at its idle timeout. */
     void abandon() {
         if (open && steps > 0) {
             open = false;

@@ -17,7 +17,7 @@ import dev.multipaxos.sql.sqlite.SqlLimits;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Sends a caller's requests to another process, in parts that fit into a frame, and polls for the responses. */
+/** Sends a caller's requests to another process, and polls for the responses. A large request is sent in parts. */
 public final class RemoteChannel implements Endpoint.Channel {
     private static final int PART_BYTES = 256 << 10;
     private static final Response LOST =
@@ -58,9 +58,9 @@ public final class RemoteChannel implements Endpoint.Channel {
 
     @Override
     public Response read(Read read) {
-        // Only LOCAL queries, and requests for existing cursors or snapshots, may run on any member. All other queries
-        // go to the leader. A cursor or snapshot stays on the member that opened it, and a write moves the shared
-        // connection to the leader. A cursor or snapshot on a follower would then become unreachable.
+        // A cursor or snapshot stays on the member that opened it. A follower becomes unreachable once a write moves
+        // the shared connection to the leader. Queries therefore go to the leader. The exceptions are LOCAL queries,
+        // and requests for existing cursors or snapshots.
         boolean anyMember = !read.hasStatement() || read.getConsistency().equals(Consistency.LOCAL.name());
         return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString());
     }

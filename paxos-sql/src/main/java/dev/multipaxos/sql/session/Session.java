@@ -82,7 +82,10 @@ public final class Session implements AutoCloseable {
         this.reads = new SnapshotReads(caller, retryTimeout);
     }
 
-    /** Sets whether each statement outside BEGIN and COMMIT is a transaction. Switching it on commits. */
+    /**
+     * Sets auto-commit mode, in which each statement is its own transaction unless BEGIN has started one. Switching the
+     * mode on commits the open transaction.
+     */
     public void setAutoCommit(boolean on) {
         boolean commits = on && !autoCommit;
         autoCommit = on;
@@ -218,7 +221,7 @@ public final class Session implements AutoCloseable {
                     || !STATEMENT_ERRORS.contains(e.kind())) {
                 throw e;
             }
-            // One statement's failure has rolled back all of them, but in auto-commit mode the statements before it
+            // One statement's failure has rolled back the whole list, but in auto-commit mode the statements before it
             // must commit. Split the list in half, and retry each half in order.
             executeWrites(writes.subList(0, writes.size() / 2), results);
             executeWrites(writes.subList(writes.size() / 2, writes.size()), results);
@@ -247,7 +250,7 @@ public final class Session implements AutoCloseable {
     /**
      * Executes statements as one transaction of their own, in one round trip.
      *
-     * @param migration the migration that the transaction records; null for an ordinary transaction
+     * @param migration the migration that the transaction marks as applied; null for an ordinary transaction
      */
     public List<Result> executeAtomically(List<Statement> statements, @Nullable Migrate migration) {
         checkOpen();
@@ -514,8 +517,9 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                // Ignore an idle timeout. A transaction that started on top of unreplicated changes cannot stay idle
-                // that long. This one has therefore read only committed state, which needs no confirmation.
+                // Ignore an idle timeout. If the transaction had started on top of unreplicated changes, the leader
+                // would have suspended it long before that timeout. It has therefore read only committed state, which
+                // needs no confirmation.
                 if (e.kind() != Failure.Kind.IDLE) {
                     throw e;
                 }

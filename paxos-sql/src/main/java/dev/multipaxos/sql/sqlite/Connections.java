@@ -16,7 +16,7 @@ import org.sqlite.SQLiteException;
 public final class Connections {
     private static final int CACHE_KIB = 32 << 10;
     private static final int MESSAGE_CHARS = 2_000;
-    // How long to wait for a locked file. It gives another connection time to recover the file after a crash.
+    // How long to wait for a locked file. The wait gives another connection time to recover the file after a crash.
     public static final int BUSY_MILLIS = 10_000;
 
     /** The messages of SQLITE_ERROR that depend on the member's build of SQLite. */

@@ -30,8 +30,8 @@ public final class SqlFunctions {
     }
 
     /**
-     * Adds {@code new_id()}, which returns a key that is greater than this member's earlier keys and very unlikely to
-     * collide with another member's.
+     * Adds {@code new_id()}, which generates primary keys. Each key is greater than the previous one from this member,
+     * and is very unlikely to collide with a key from another member.
      */
     public static void addNewId(Connection connection) throws SQLException {
         SecureRandom random = new SecureRandom();

@@ -154,9 +154,9 @@ public final class Checkpoints {
     }
 
     /**
-     * Tries to empty the WAL. This requires a moment without readers, which may never occur by chance under heavy read
-     * load. The method therefore waits briefly for the open readers to end. No reader can begin during the wait,
-     * because readers begin on this thread, which is the apply thread.
+     * Tries to empty the WAL. This requires a moment without readers, and under heavy read load there might never be
+     * one. The method therefore waits briefly for the open readers to end. No reader can begin during the wait, because
+     * readers begin on this thread, which is the apply thread.
      *
      * @param writer the apply thread's connection; no connection may be in a write transaction
      */

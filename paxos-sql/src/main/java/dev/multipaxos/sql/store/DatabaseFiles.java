@@ -75,8 +75,8 @@ public final class DatabaseFiles {
     }
 
     /**
-     * {@return advice to the operator about an error} The advice is to delete the database only if it is corrupt,
-     * because an intact database may be the last copy.
+     * {@return advice to the operator about an error} It suggests deletion only for a corrupt database, because an
+     * intact database might be the last copy.
      */
     public String advice(SQLException e) {
         if (Connections.isCorruption(e)) {

@@ -63,8 +63,8 @@ public final class Readers {
         private boolean closed;
 
         /**
-         * Begins the reader. The node calls this again if the leader's read lease expired during the first call; the
-         * first reader is then closed.
+         * Begins the reader. If the leader's read lease expires during this call, the node repeats the call. The
+         * repeated call closes the first reader.
          */
         public synchronized Reader by(Readers readers) {
             if (reader != null) {

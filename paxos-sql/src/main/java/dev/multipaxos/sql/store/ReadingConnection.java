@@ -30,7 +30,8 @@ import org.sqlite.jdbc4.JDBC4Statement;
 
 /**
  * A read-only connection that is lent to application code. It closes any statements that the application leaves open,
- * because an unfinished result set would show a stale snapshot to the next user. It can be closed while a query runs.
+ * because an unfinished result set would show a stale snapshot to the connection's next user. It can be closed while a
+ * query runs.
  *
  * <p>SQLite cannot reset a connection's settings. A connection is therefore not reused if a user has done anything but
  * run queries on it.

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Hides the library's tables from statements that read {@code sqlite_schema}. Migration tools would otherwise find a
- * new database not empty, or try to drop those tables. The statement is rewritten with a common table expression that
- * is also named {@code sqlite_schema} and omits those tables.
+ * Hides the library's tables from statements that read {@code sqlite_schema}. Migration tools would otherwise conclude
+ * that a new database is not empty, or try to drop those tables. The statement is rewritten with a common table
+ * expression that is also named {@code sqlite_schema} and omits those tables.
  */
 final class SchemaTableFilter {
     private static final Set<String> NAMES = Set.of("sqlite_master", "sqlite_schema");

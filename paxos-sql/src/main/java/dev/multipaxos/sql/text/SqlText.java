@@ -74,8 +74,8 @@ public record SqlText(String text, List<Token> tokens) {
         }
 
         /**
-         * {@return whether the tokens end inside a CREATE TRIGGER statement} A trigger's body consists of statements
-         * that end with semicolons, and ends with {@code ; END}.
+         * {@return whether the tokens end inside a CREATE TRIGGER statement} A trigger's body contains semicolons, so
+         * only {@code ; END} ends the statement.
          */
         private static boolean isInTriggerBody(List<Token> tokens) {
             int size = tokens.size();

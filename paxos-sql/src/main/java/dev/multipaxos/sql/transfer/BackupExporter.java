@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Exports the database in a backup. It restores the backup into a temporary cluster of one member, so the log is
- * replayed exactly as a member would replay it, whatever its format.
+ * Exports the database that a backup contains. This class restores the backup into a temporary cluster of one member,
+ * so the log is replayed exactly as a member would replay it, whatever its format.
  */
 public final class BackupExporter {
     private static final Membership MEMBERS = Membership.of("1=" + IsolatedTransport.ADDRESS);

@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * Adapts the scripts that the sqlite3 commands {@code .dump} and {@code .schema} produce. Some of their statements
- * manage SQLite's internal tables and storage, and a cluster refuses such statements. They are dropped or replaced, so
- * that the script still has the same effect.
+ * manage SQLite's internal tables and storage, which a cluster does not allow. This class drops or replaces those
+ * statements, so that the script still has the same effect.
  */
 final class DumpStatements {
     /**

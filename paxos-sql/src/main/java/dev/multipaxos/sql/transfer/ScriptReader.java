@@ -53,7 +53,7 @@ public final class ScriptReader {
         return line;
     }
 
-    /** {@return the beginning of the last comment that follows the last statement, if any} */
+    /** {@return the beginning of the most recent comment; empty if a statement has followed it} */
     String lastComment() {
         return lastComment.toString().strip();
     }

@@ -114,8 +114,8 @@ public final class ScriptRunner {
     /**
      * Runs a script to its end or its first error. Any transaction that is still open at that point is rolled back.
      *
-     * @throws SqlFailure if a statement fails, or the script leaves a transaction open. The message names the line and
-     *     the statements that have taken effect
+     * @throws SqlFailure if a statement fails, or the script leaves a transaction open. The message names the line, and
+     *     says which statements have taken effect
      */
     public void run(ScriptReader script) throws IOException {
         try {

@@ -51,8 +51,8 @@ final class SourceFile implements CopySource, AutoCloseable {
         if (Files.size(file) == 0) {
             throw new IOException(file + " is empty: check that it is the right file and was copied completely");
         }
-        // To lock a file in WAL mode, SQLite creates two files beside it, which a read-only connection cannot remove.
-        // To avoid leaving them behind, a file that has no WAL or rollback journal is read without locks. Such a file
+        // To lock a file in WAL mode, SQLite creates two files beside it. A read-only connection cannot remove them. To
+        // avoid leaving them behind, a file that has no WAL or rollback journal is read without locks. Such a file
         // holds all committed data, and checkUnchanged detects a concurrent writer.
         SourceFile source = new SourceFile(file, hasLog(file));
         try {
@@ -115,7 +115,7 @@ final class SourceFile implements CopySource, AutoCloseable {
         }
     }
 
-    /** Fails if the rows that have been read may not belong to one state of the database. */
+    /** Fails if another program might have changed the database while its rows were read. */
     void checkUnchanged() throws IOException {
         if (modified != null && (hasLog(file) || !modified.equals(Files.getLastModifiedTime(file)))) {
             throw new IOException(file + " was opened or changed by another program during the import. Nothing was"

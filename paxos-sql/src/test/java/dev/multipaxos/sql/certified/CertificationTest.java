@@ -19,8 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests conflicts in command format 1 (the older protocol). In that format, a transaction first runs speculatively on
- * one member, and its changes are then applied from the log. These tests change the transaction's rows between the two
- * steps. A transaction that calls {@code relyOn} for a table also conflicts with any other change to that table.
+ * one member, and its changes are then applied from the log. Between these two steps, the tests let another transaction
+ * change the same rows. A transaction that calls {@code relyOn} for a table also conflicts with any other change to
+ * that table.
  */
 class CertificationTest {
     private final List<List<Request>> log = new ArrayList<>();
