@@ -27,8 +27,8 @@ final class BackupMutants {
                 Mutant.runtime(
                                 "host/backup/PositionReport",
                                 "VOTER_REPORTS_IDLE",
-                                "a replica tells a backup that its log ends at its last chosen slot, although it has"
-                                        + " voted in a later slot",
+                                "a replica tells a backup that the log ends at a chosen slot, although it has voted in"
+                                        + " a later one",
                                 "replica.top() <= replica.chosenUpTo()",
                                 "true")
                         .foundBy("runtime.host.backup.PositionReportTest"
@@ -43,8 +43,8 @@ final class BackupMutants {
                 operator(
                                 "ConsistentCut",
                                 "CUT_OF_CHANGING_GROUPS",
-                                "a backup counts as showing all groups at one moment, although their logs grew between"
-                                        + " its last two rounds of copying",
+                                "a backup is declared consistent across groups although their logs were still growing"
+                                        + " while it copied them",
                                 "after.equals(before)",
                                 "true")
                         .foundBy("operator.ConsistentCutTest"
@@ -52,8 +52,8 @@ final class BackupMutants {
                 operator(
                                 "BackupScan",
                                 "GAP_COUNTS_AS_COMPLETE",
-                                "a restore to a point in time succeeds although the backup lacks part of a group's log"
-                                        + " before that time",
+                                "a point-in-time restore succeeds although the backup lacks part of the log before that"
+                                        + " time",
                                 "group != null && group.isCutOff ?",
                                 "false ?")
                         .foundBy(
@@ -75,9 +75,7 @@ final class BackupMutants {
                 Mutant.runtime(
                                 "host/GroupReconciler",
                                 "RESTORED_GROUP_VOTES_EARLY",
-                                "a restored group opens before its host has registered its storage id in the catalog,"
-                                        + " so the host could vote, be restored again unnoticed, and forget its"
-                                        + " promises",
+                                "a restored group opens before the catalog has recorded its host's storage id",
                                 "host.catalog().host(host.self()) != null",
                                 "true")
                         .foundBy(RESTORE + "restored_groups_do_not_open_before_all_hosts_have_connected"),

@@ -18,8 +18,8 @@ final class CopyMutants {
                 runtime(
                                 "execution/Execution",
                                 "SKIPPED_ANSWERS_COMPARED",
-                                "a member that skipped some slots by installing a snapshot still reports a digest of"
-                                        + " their results, which the members compare to detect divergence",
+                                "a member skips slots by installing a snapshot, but still reports a digest of their"
+                                        + " results to the divergence check",
                                 "digestAccumulator.skipped();",
                                 "")
                         .foundBy(
@@ -49,8 +49,8 @@ final class CopyMutants {
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "STRANGE_FROM_THE_START",
-                                "a member stops as diverged although it has never matched the others since it started,"
-                                        + " which may only mean that it encodes the same state differently",
+                                "a member that has never matched the others since startup stops as diverged. It may"
+                                        + " merely encode the same state differently",
                                 "program.isKnown() && agreed.contains(part)",
                                 "program.isKnown()")
                         .foundBy(

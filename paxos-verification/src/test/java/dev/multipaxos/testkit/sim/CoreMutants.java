@@ -52,23 +52,22 @@ final class CoreMutants {
                 core(
                         "Acceptor",
                         "VOTE_AT_AN_OLDER_BALLOT_COUNTS",
-                        "an acceptor votes for the same value again at a higher ballot, but does not write the new"
-                                + " vote to its journal",
+                        "when an acceptor votes for the same value at a higher ballot, it does not store the new vote",
                         "            log.accept(slot, promised, message.value());\n            effects.append(",
                         "boolean held = !log.isEmpty(slot) && log.value(slot).equals(message.value());"
                                 + " log.accept(slot, ballot, message.value()); if (!held) effects.append("),
                 core(
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
-                        "an acceptor sends a vote for a slot that does not fit into its in-memory log (a ring buffer),"
-                                + " and does not store that vote",
+                        "an acceptor votes in a slot that does not fit into its in-memory log, and does not store the"
+                                + " vote",
                         "if (slot > log.end()) {",
                         "if (slot > log.end()) { vote(ballot, SlotRanges.of(slot, slot), effects);"),
                 core(
                         "Acceptor",
                         "RING_OFF_BY_ONE",
-                        "an acceptor accepts one slot more than its in-memory log (a ring buffer) holds, and"
-                                + " overwrites the oldest slot",
+                        "an acceptor accepts one slot more than fits into its in-memory log, and overwrites the oldest"
+                                + " slot",
                         "if (slot > log.end()) {",
                         "if (slot > log.end() + 1) {"),
                 core(
@@ -80,15 +79,13 @@ final class CoreMutants {
                 core(
                         "Acceptor",
                         "PROMISE_CHUNK_SKIPS",
-                        "when a large promise is split into several messages, the vote in the first slot after each"
-                                + " split is omitted",
+                        "a promise that is split into several messages omits one vote at each split",
                         "                    bytes = 0;\n                }",
                         "                    bytes = 0;\n                    continue;\n                }"),
                 core(
                         "Acceptor",
                         "FIRST_CHUNK_COVERS_ALL",
-                        "when a large promise is split into several messages, the first one claims to cover all slots,"
-                                + " so the candidate can miss the votes in the others",
+                        "the first message of a split promise claims to be the whole promise",
                         "send(covered, slot - 1, chunk, unknown, more)",
                         "send(covered, Long.MAX_VALUE, chunk, unknown, more)"),
                 core(
@@ -112,8 +109,8 @@ final class CoreMutants {
                 core(
                         "Replay",
                         "VOTES_PROMISE_NOT_REPLAYED",
-                        "a restart recovers the promised ballot from promise records only, although a vote at a higher"
-                                + " ballot also counts as a promise",
+                        "a restart recovers the promised ballot from promise records only, and ignores votes at higher"
+                                + " ballots",
                         "promised = promised.max(vote.ballot());",
                         ""),
                 core(
@@ -148,8 +145,7 @@ final class CoreMutants {
                 core(
                         "Proposer",
                         "VOTES_OF_ANOTHER_SLOT",
-                        "a leader reuses an entry of its ring buffer for a new slot without clearing it, so the votes"
-                                + " for the old slot count for the new one",
+                        "when a leader reuses an entry of its ring buffer, the old slot's votes count for the new slot",
                         "votes[at(slot)] = 0;",
                         ""),
                 core(
@@ -173,15 +169,15 @@ final class CoreMutants {
                 core(
                         "Recovery",
                         "CLEARED_IS_EMPTY",
-                        "a new leader assumes that an acceptor never voted in a slot, although the promise omits the"
-                                + " vote only because the slot is already chosen",
+                        "a promise omits the votes in chosen slots. The new leader wrongly concludes that the acceptor"
+                                + " never voted there",
                         "if ((complete & 1L << i) != 0 && chosenUpTo[i] < slot && knows(i, slot)) {",
                         "if ((complete & 1L << i) != 0 && knows(i, slot)) {"),
                 core(
                         "Recovery",
                         "INCOMPLETE_PROMISE_COUNTS",
-                        "a promise that is split into several messages counts towards the quorum as soon as one of"
-                                + " them arrives",
+                        "a promise that is split into several messages counts towards the quorum before all of them"
+                                + " have arrived",
                         "if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {",
                         "if (!covered[seat].isEmpty()) {"),
                 core(
@@ -199,8 +195,7 @@ final class CoreMutants {
                 core(
                                 "Proposer",
                                 "HOLE_LEFT",
-                                "a new leader does not fill a gap in the log with a no-op, so the slots after the gap"
-                                        + " cannot be executed",
+                                "a new leader does not fill a gap in the log with a no-op",
                                 "} else if (mayPropose(slot)) {",
                                 "} else if (entry != null && mayPropose(slot)) {")
                         .foundBy(
@@ -227,8 +222,8 @@ final class CoreMutants {
                 core(
                         "Learner",
                         "WATERMARK_OF_ANY_BALLOT",
-                        "a follower marks all its values up to the leader's commit index as chosen, even those that it"
-                                + " accepted at another ballot",
+                        "a follower treats its values up to the leader's commit index as chosen, even those from"
+                                + " another ballot",
                         "if (log.isVotedAt(slot, ballot)) {",
                         "if (!log.isEmpty(slot)) {"),
                 core(
@@ -258,8 +253,7 @@ final class CoreMutants {
                 core(
                         "Compaction",
                         "HOLDS_BEFORE_IT_IS_RECORDED",
-                        "a node reports that it has stored the log up to some slot, without first recording in its"
-                                + " journal that those slots are chosen",
+                        "a node reports slots as stored without first recording in its journal that they are chosen",
                         "            learner.recordChosenUpTo(effects);\n",
                         ""),
                 core(
@@ -364,8 +358,7 @@ final class CoreMutants {
                 core(
                         "Replica",
                         "NO_STEP_DOWN",
-                        "a leader keeps leading after it learns that another value was chosen instead of its proposal,"
-                                + " so its commit index tells followers that the losing proposal is chosen",
+                        "a leader keeps leading after it learns that another value was chosen instead of its proposal",
                         "campaign.stepDown(effects); // Step down before any further message is sent at that ballot.",
                         ""),
                 core(

@@ -16,8 +16,8 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "UNKNOWN_COUNTS_AS_EMPTY",
-                                "an acceptor reports that corruption destroyed its vote in a slot, and the new leader"
-                                        + " treats this as if the acceptor had never voted there",
+                                "a new leader treats a vote that was lost to corruption as if the acceptor had never"
+                                        + " voted",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return true;")
                         .foundBy("core.UnknownSlotsTest"
@@ -25,9 +25,8 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "UNKNOWN_BESIDE_ANY_VOTE",
-                                "an acceptor has lost its vote in a slot, and the new leader relies on another"
-                                        + " acceptor's vote instead, although the lost vote may have had a higher"
-                                        + " ballot",
+                                "a new leader uses another acceptor's vote in place of a lost vote, whose ballot may"
+                                        + " have been higher",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return entry != null;")
                         .foundBy("core.UnknownSlotsTest"
@@ -35,8 +34,8 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "READ_PAST_THE_UNKNOWN",
-                                "a new leader assumes that the log ends before the slots in which an acceptor has lost"
-                                        + " its votes, although values may have been chosen there",
+                                "when a new leader determines where the log ends, it ignores slots in which an acceptor"
+                                        + " has lost votes",
                                 "top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.",
                                 "")
                         .foundBy("core.UnknownSlotsTest"
@@ -51,8 +50,7 @@ final class DamageMutants {
                 core(
                                 "Replay",
                                 "OLDER_VOTE_INSTEAD_OF_THE_LOST",
-                                "when the latest vote in a slot is lost to corruption, a restart recovers an older"
-                                        + " vote as if it were the latest",
+                                "when a slot's latest vote is corrupt, a restart takes an older vote for the latest",
                                 "touched.values().removeIf(entry -> !entry.chosen());",
                                 "")
                         .foundBy("core.ReplayTest.an_older_vote_does_not_replace_a_lost_vote"),
@@ -73,7 +71,7 @@ final class DamageMutants {
                                 "Campaign",
                                 "LEADS_WHILE_REBUILDING",
                                 "a node whose disk has lost chosen values becomes the leader and skips their slots in"
-                                        + " phase 1, so the values are never recovered",
+                                        + " phase 1",
                                 "                && !learner.isRebuilding()\n",
                                 "")
                         .foundBy(
@@ -81,8 +79,8 @@ final class DamageMutants {
                 core(
                                 "Compaction",
                                 "HOLDS_WHILE_REBUILDING",
-                                "a node whose disk has lost slots reports them as stored once it has fetched and"
-                                        + " executed them again, although they are not back on its disk",
+                                "a node fetches slots that its disk has lost. It reports them as stored before they are"
+                                        + " back on disk",
                                 "return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);",
                                 "return prefix;")
                         .foundBy(
@@ -90,16 +88,16 @@ final class DamageMutants {
                 runtime(
                                 "journal/LogReader",
                                 "OLDER_VOTE_SERVED_AS_CHOSEN",
-                                "when the latest records of a slot are corrupt, a node sends an older vote to a"
-                                        + " lagging peer as the chosen value",
+                                "when a slot's latest records are corrupt, a node sends an older vote to a peer as the"
+                                        + " chosen value",
                                 "lost.containsAll(slot, slot) ? null : values.get(slot)",
                                 "values.get(slot)")
                         .foundBy("runtime.journal.LogReaderTest.slots_in_a_corrupt_range_are_not_served"),
                 runtime(
                                 "journal/LogReader",
                                 "VOTE_SERVED_BELOW_AN_INSTALL",
-                                "a node sends its own old vote to a lagging peer as the chosen value, although an"
-                                        + " installed snapshot has superseded that vote",
+                                "a node sends a peer a stale vote as the chosen value, although an installed snapshot"
+                                        + " has superseded that vote",
                                 "wanted.fromSlot() <= silentUpTo",
                                 "wanted.fromSlot() < 0")
                         .foundBy(

@@ -67,16 +67,16 @@ final class EnduranceMutants {
                 core(
                                 "Compaction",
                                 "REBUILDING_TAKES_VOTES",
-                                "a member that is fetching the slots that its disk has lost keeps accepting new values"
-                                        + " beyond its memory limit",
+                                "while a member fetches slots that its disk has lost, it accepts new values beyond its"
+                                        + " memory limit",
                                 "learner.executed() != log.base()",
                                 "learner.executed() > log.base()")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),
                 core(
                                 "CatchUp",
                                 "REBUILDING_FETCHES_ALL",
-                                "a member that is fetching the slots that its disk has lost also fetches all later"
-                                        + " slots, regardless of its memory limit",
+                                "while a member fetches slots that its disk has lost, it also fetches later slots"
+                                        + " beyond its memory limit",
                                 " && !(piles && log.bytes() > parameters.retainedBytesMax())",
                                 "")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),

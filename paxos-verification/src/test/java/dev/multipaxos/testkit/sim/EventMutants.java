@@ -31,8 +31,7 @@ final class EventMutants {
                 runtime(
                                 "execution/LogEvents",
                                 "TIMER_FORGOTTEN_BY_A_RESTART",
-                                "a member fires a due timer only if it saw a pending timer in the previous"
-                                        + " batch, so a member that has just restarted fires the timer late",
+                                "a member that has just restarted fires a due timer later than the other members",
                                 "    void fire(ApplyContext at) {\n",
                                 """
                                     private long seen = NEVER;

@@ -48,8 +48,8 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StateSources",
                                 "PROGRESS_OF_NON_MEMBER",
-                                "a member believes a joining node that claims that more slots are chosen, although"
-                                        + " that node may come from another cluster",
+                                "a member trusts the commit index of a joining node, which may come from another"
+                                        + " cluster",
                                 "claimedProgress(message) <= replica.knownUpTo()",
                                 "claimedProgress(message) >= 0")
                         .foundBy(
@@ -73,9 +73,8 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StorageRecovery",
                                 "RESTART_POINT_RENEWED",
-                                "a node reports the start count and journal position of its latest start, not of its"
-                                        + " first start since it last reached a peer, so a stale data directory looks"
-                                        + " current to peers after enough failed starts",
+                                "every start advances the journal position that a node reports to peers. After many"
+                                        + " failed starts, a stale disk looks current",
                                 "if (kept != null) {",
                                 "if (kept != null && token == 0) {")
                         .foundBy(
@@ -83,8 +82,8 @@ final class ForeignStateMutants {
                 runtime(
                                 "group/PeerMessageDispatcher",
                                 "JOINER_REPLAYS_FIRST_SLOT",
-                                "a joining node replays the log from slot 1 instead of fetching a snapshot, and so"
-                                        + " misses the data that the store had before the log began",
+                                "a joining node replays the log instead of fetching a snapshot, and misses data that"
+                                        + " predates the log",
                                 "request.fromSlot() == 1",
                                 "request.fromSlot() == 0")
                         .foundBy(

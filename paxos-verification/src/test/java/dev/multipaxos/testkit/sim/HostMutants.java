@@ -24,16 +24,14 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/catalog/Catalog",
                                 "GROUP_ID_USED_TWICE",
-                                "a catalog that is restored from a snapshot forgets which group ids it has assigned,"
-                                        + " and reuses the id of a removed group",
+                                "a catalog that is restored from a snapshot reuses the id of a removed group",
                                 "lastNumber = state.lastNumber();",
                                 "")
                         .foundBy(CATALOG + "the_id_of_a_removed_group_is_not_reused_after_a_snapshot_is_restored"),
                 Mutant.wire(
                                 "catalog/GroupEntry",
                                 "REMOVED_STILL_SERVES",
-                                "the name of a removed group becomes available for reuse while a quorum of that group"
-                                        + " still runs",
+                                "a removed group's name can be reused while a quorum of that group still runs",
                                 "2 * left.size() > change.smallest()",
                                 "2 * left.size() > change.smallest() + 2")
                         .foundBy(CATALOG
@@ -41,7 +39,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/catalog/CatalogMachine",
                                 "EARLIER_MOVE_ENDS_A_LATER",
-                                "a report that an earlier move of a group is complete also marks the current move as"
+                                "a completion report for a group's earlier move also marks its current move as"
                                         + " complete",
                                 "group.change().number() == report.number()",
                                 "true")
@@ -49,8 +47,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/GroupReconciler",
                                 "BEGUN_BY_A_LAGGING_CATALOG",
-                                "a host whose copy of the catalog is outdated recreates a replica that it had deleted,"
-                                        + " and the replica has forgotten its promises",
+                                "a host with an outdated copy of the catalog recreates a replica that it had deleted",
                                 "isCurrent && !unfounded.isEmpty()",
                                 "!unfounded.isEmpty()")
                         .foundBy(CATALOG + "a_deleted_replica_does_not_reopen_when_the_catalog_lags_after_a_crash"),
@@ -102,15 +99,15 @@ final class HostMutants {
                                 "membership/MemberChanges",
                                 "JOIN_WAITS_FOR_THE_DEAD",
                                 "no host can join until the catalog's leader has had contact with every initial host,"
-                                        + " so a dead initial host cannot be replaced",
+                                        + " even a dead one",
                                 "parts.announcedStorage().applyAsLong(node)",
                                 "0")
                         .foundBy(CATALOG + "a_dead_initial_host_can_be_replaced_after_all_other_hosts_have_restarted"),
                 Mutant.runtime(
                                 "host/HostCalls",
                                 "LAGGING_CATALOG_SAYS_NO",
-                                "a call to a recreated group is rejected, because the host's outdated copy of the"
-                                        + " catalog shows only that the earlier group was removed",
+                                "a host rejects a call to a recreated group, because its outdated catalog still shows"
+                                        + " the group as removed",
                                 "waited && isPlacedHere(type, name)",
                                 "waited")
                         .foundBy(CATALOG
@@ -126,8 +123,8 @@ final class HostMutants {
                 Mutant.wire(
                                 "catalog/GroupEntry",
                                 "REMOVAL_COUNTS_A_HOST_TWICE",
-                                "a host that died while replacing its replica counts as two replicas, so a removed"
-                                        + " group still seems to have a quorum and its removal never completes",
+                                "a host dies while it replaces its replica. It then counts as two replicas, which"
+                                        + " blocks the group's removal",
                                 ".distinct().toList()",
                                 ".toList()")
                         .foundBy(
@@ -198,8 +195,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/Quiescence",
                                 "CLAIM_NOT_WITHDRAWN",
-                                "when a leading replica stops, its host does not tell the other hosts, so they still"
-                                        + " regard it as the leader",
+                                "a host does not tell the other hosts when one of its leading replicas stops",
                                 "sendToAll(new Claim(entry.id(), Ballot.ZERO, 0));",
                                 "")
                         .foundBy(
@@ -241,7 +237,7 @@ final class HostMutants {
                                 "host/LeaderBalancer",
                                 "LEADERS_GO_BACK_AND_FORTH",
                                 "load balancing transfers leadership even if the new host ends up busier than the old"
-                                        + " one, so leadership moves back and forth",
+                                        + " one",
                                 "other < MARGIN * load && other + weight <= load - weight",
                                 "other < MARGIN * load")
                         .foundBy(REST + "leaders_are_rebalanced_after_a_rolling_restart_and_then_do_not_change"),
@@ -303,8 +299,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/HostLoop",
                                 "BRIEF_FULL_DISK_IS_PERMANENT",
-                                "when the disk is full so briefly that a group notices but its host does not, the"
-                                        + " group never learns that there is space again",
+                                "the disk is full so briefly that only a group notices, not its host. The group never"
+                                        + " learns that space is free again",
                                 "isSpaceLevelDisputed |= seen != spaceLevel;",
                                 "")
                         .foundBy(
@@ -319,8 +315,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/SharedJournal",
                                 "TICKET_OF_ANOTHER_GROUP",
-                                "one group's records trigger no fsync of the shared journal, so its votes count as"
-                                        + " durable although they were appended after the last fsync",
+                                "one group's votes count as durable without an fsync of the shared journal",
                                 "unsynced = true;",
                                 "unsynced |= number != 2;")
                         .foundBy(SWEEP + "each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts"),
@@ -335,8 +330,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "SWEEP_FORGETS_THE_STATE",
-                                "journal compaction loses a small snapshot that is stored in the journal, because it"
-                                        + " does not copy the snapshot out of the old segments",
+                                "journal compaction loses a small snapshot that is stored in the journal",
                                 "snapshots.restate()",
                                 "0")
                         .foundBy(SWEEP + "a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise"),
@@ -358,8 +352,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "STOPPED_GROUP_HOLDS_THE_JOURNAL",
-                                "journal compaction never copies a group's log out of the old segments, so a group"
-                                        + " that takes no snapshot keeps them from being deleted",
+                                "journal compaction does not copy a group's log, so a group without snapshots blocks"
+                                        + " the deletion of old segments",
                                 "return holds ? top : 0;",
                                 "return 0;")
                         .foundBy(SWEEP + "a_stopped_group_does_not_block_compaction_and_keeps_its_log"),
@@ -403,8 +397,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "MARK_BEFORE_ITS_VOTES",
-                                "at startup, a group reads the record that marks slots as chosen before it has read"
-                                        + " the votes for those slots",
+                                "at startup, a group reads the record that marks slots as chosen before it reads their"
+                                        + " votes",
                                 "Math.min(readTo, chosenUpTo)",
                                 "chosenUpTo")
                         .foundBy(SWEEP + "logs_that_exceed_the_replay_memory_limit_are_read_a_second_time"));

@@ -117,8 +117,8 @@ final class LeakMutants {
                 runtime(
                         "calls/Forwarder",
                         "FORWARD_STAYS_FULL",
-                        "a follower does not reset its byte count after it forwards commands to the leader, so each"
-                                + " later message seems full too early",
+                        "a follower does not reset its count of bytes to forward, so later messages seem full too"
+                                + " early",
                         "calls.clear();\n        bytes = 0;",
                         "calls.clear();"),
                 runtime(
@@ -136,8 +136,8 @@ final class LeakMutants {
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "RECEIVER_NEVER_GIVEN_UP",
-                                "after sending a snapshot, a node keeps the following slots for the receiver forever,"
-                                        + " even if the receiver falls silent, so it can never truncate them",
+                                "after sending a snapshot, a node keeps the subsequent log for the receiver forever,"
+                                        + " even if the receiver falls silent",
                                 silent,
                                 silent + " && !sending.over")
                         .foundBy(

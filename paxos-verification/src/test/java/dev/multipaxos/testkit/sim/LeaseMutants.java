@@ -18,8 +18,8 @@ final class LeaseMutants {
                 core(
                         "Lease",
                         "LEASE_COUNTED_FROM_RECEIPT",
-                        "a leader counts its lease from when the grant arrived instead of from when it sent the"
-                                + " request, so it uses the lease for too long",
+                        "a leader measures its lease from the arrival of the grant instead of from the time of its"
+                                + " request",
                         "askedAt.raise(members.seatOf(from), askedNanos);",
                         "askedAt.raise(members.seatOf(from), now);"),
                 core(
@@ -32,8 +32,8 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "LEASE_OF_THE_LATEST",
-                                "a leader whose lease needs grants from several members uses it until the newest of"
-                                        + " those grants expires, instead of the oldest",
+                                "a leader needs lease grants from several members, but uses the lease until the newest"
+                                        + " grant expires, not the oldest",
                                 "oldest = askedAt.of(latest);",
                                 "")
                         .foundBy(
@@ -77,9 +77,8 @@ final class LeaseMutants {
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
-                                "after the lease duration is reduced, a node records the new duration while longer"
-                                        + " leases still run, so after a restart it would not wait long enough for"
-                                        + " them",
+                                "a node records a shorter lease duration in its journal while longer leases that it"
+                                        + " granted are still valid",
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
@@ -87,8 +86,8 @@ final class LeaseMutants {
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
-                                "a restarted member waits out its earlier leases for the currently configured"
-                                        + " duration, although its journal records a longer one",
+                                "a restarted member must wait until the leases that it granted expire. It uses the"
+                                        + " configured duration, although its journal records a longer one",
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
@@ -105,8 +104,7 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "LATE_QUESTION_AGES_A_GRANT",
-                                "a delayed heartbeat makes a member link its lease to the leader's earlier ballot, so"
-                                        + " a stale leadership transfer from that ballot can end the lease early",
+                                "a delayed heartbeat lowers the ballot that a member has recorded for a lease",
                                 "leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;",
                                 "leader;")
                         .foundBy(

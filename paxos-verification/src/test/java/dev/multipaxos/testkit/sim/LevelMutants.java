@@ -32,7 +32,7 @@ final class LevelMutants {
                         "execution/ClusterFeatureLevels",
                         "VERSION_OF_ITS_OWN",
                         "a member executes a command with its own application version instead of the version that the"
-                                + " members agreed on in the log",
+                                + " members agreed on",
                         "        return agreed;\n",
                         "        return own;\n"),
                 runtime(

@@ -20,8 +20,8 @@ final class MemberMutants {
                 core(
                                 "Proposer",
                                 "WINDOW_OFF_BY_ONE",
-                                "a leader proposes one slot beyond its pipeline limit (α), where it cannot know the"
-                                        + " configuration yet",
+                                "a leader proposes one slot beyond its pipeline limit (α), where the configuration is"
+                                        + " not known yet",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha()",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha() + 1")
                         .foundBy(
@@ -60,8 +60,7 @@ final class MemberMutants {
                 core(
                                 "VoterSet",
                                 "HALF_A_ZONE_VOTES",
-                                "when quorums count zones, a zone counts as having voted with only half of its members"
-                                        + " instead of a majority",
+                                "a zone counts towards a quorum when only half of its members have voted",
                                 "2 * Long.bitCount(votes & zone) > Long.bitCount(zone)",
                                 "2 * Long.bitCount(votes & zone) >= Long.bitCount(zone)")
                         .foundBy("core.ZonesTest.phase_1_and_phase_2_quorums_intersect_in_every_small_cluster"),
@@ -89,8 +88,8 @@ final class MemberMutants {
                 core(
                                 "Campaign",
                                 "LEARNER_KEEPS_SILENT",
-                                "a removed node sends no pre-vote requests, so its replacement never learns that it"
-                                        + " has become a member, and no leader is elected",
+                                "a removed node sends no pre-vote requests. Without them, its replacement never learns"
+                                        + " of the membership change",
                                 "if (election.mayLead() && (",
                                 "if (election.mayLead() && members.decides(learner.chosenUpTo() + 1) && (")
                         .foundBy(
@@ -111,8 +110,8 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "TWIN_REMEMBERED",
-                                "when two processes have used the same node id with different data directories, the"
-                                        + " promises and votes of one count for the other",
+                                "two processes use one node id with different data directories, and the votes of one"
+                                        + " count for the other",
                                 "forget.accept(seat);",
                                 "")
                         .foundBy(
@@ -155,8 +154,7 @@ final class MemberMutants {
                 core(
                                 "Compaction",
                                 "HOLDS_FALLS_SILENT",
-                                "idle members stop reporting how much of the log they have stored, although a new"
-                                        + " leader needs these reports to complete a membership change",
+                                "idle members stop reporting their stored slots before a membership change is settled",
                                 "&& executed <= holdsOf(self)\n                && members.register().isSettled()) {",
                                 "&& executed <= holdsOf(self)) {")
                         .foundBy(
@@ -186,8 +184,8 @@ final class MemberMutants {
                 core(
                                 "Lease",
                                 "ALONE_AGAIN_DOES_NOT_WAIT",
-                                "a node that has become the only member restarts, and does not wait for the leases"
-                                        + " that it granted to a former member",
+                                "after a restart, a cluster's only remaining member does not wait until the leases that"
+                                        + " it granted expire",
                                 "return now < awaitedUntil || isGrantedToAnother(candidate);",
                                 "return (now < awaitedUntil && !members.isAlone(learner.chosenUpTo() + 1))\n                || isGrantedToAnother(candidate);")
                         .foundBy(
@@ -212,16 +210,16 @@ final class MemberMutants {
                 core(
                                 "CatchUp",
                                 "OVERTAKEN_PART_ENDS_IT",
-                                "when the parts of a catch-up response arrive out of order, the lagging node waits for"
-                                        + " a part that it already has",
+                                "when the parts of a catch-up response arrive out of order, the receiver waits for one"
+                                        + " that it already has",
                                 "if (helped && reply.more() && prefix(fetch) == last) {",
                                 "if (helped && reply.more()) {")
                         .foundBy("core.FlowTest.the_parts_of_a_catch_up_response_may_arrive_out_of_order"),
                 core(
                                 "CatchUp",
                                 "OWN_DISK_NEEDS_OTHERS",
-                                "a node that has lost part of its log does not read the intact slots from its own disk"
-                                        + " until a peer reports that they are chosen",
+                                "after losing part of its log, a node needlessly waits for a peer before it reads its"
+                                        + " own intact slots",
                                 "return prefix(fetch) < (fetch == lost ? log.base() : known());",
                                 "return prefix(fetch) < known();")
                         .foundBy(
@@ -229,8 +227,8 @@ final class MemberMutants {
                 core(
                                 "Register",
                                 "LONE_LEADER_GIVES_UP",
-                                "the only member of a cluster adds members and then stops leading because its disk is"
-                                        + " full, although only it can tell them that they are members",
+                                "a cluster's only member adds members, and steps down because of a full disk before the"
+                                        + " change is settled",
                                 "return isOnly(members, node) || (former != null && isOnly(former, node));",
                                 "return isOnly(members, node);")
                         .foundBy(
@@ -238,8 +236,8 @@ final class MemberMutants {
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "TRANSFER_NEVER_ENDS",
-                                "the sender of a snapshot never ends the transfer if the receiver catches up from"
-                                        + " another member's log instead",
+                                "a snapshot transfer never ends if the receiver catches up from another member's log"
+                                        + " instead",
                                 "fromSlot - 1);\n            giveUp(sending);",
                                 "fromSlot - 1);\n            sending.close();")
                         .foundBy(
@@ -260,9 +258,8 @@ final class MemberMutants {
                 runtime(
                                 "peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
-                                "a member keeps the first storage id that it saw for a node, even if the log records"
-                                        + " another, so a second process with the same node id can lock out the real"
-                                        + " node",
+                                "a member trusts the first storage id that it saw for a node, even if the log records"
+                                        + " another",
                                 "boolean pinned = identity.isFounder(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
@@ -270,9 +267,8 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "PINNED_TWIN_IS_NAMED",
-                                "the log records an initial member's storage id from a mere handshake, which may come"
-                                        + " from a second process with the same node id that never took part in the"
-                                        + " protocol",
+                                "the log takes an initial member's storage id from a handshake instead of from the"
+                                        + " member's protocol messages",
                                 "if (!register.isMember(node)) {",
                                 "if (true) {")
                         .foundBy(
@@ -293,8 +289,8 @@ final class MemberMutants {
                 core(
                                 "Replay",
                                 "PREFIX_WITH_LOST_VALUES_GOVERNS",
-                                "a node whose disk has lost chosen values keeps using its last known configuration,"
-                                        + " although a lost value may have changed the membership",
+                                "a node has lost chosen values, which may include a membership change. It still uses"
+                                        + " its last known configuration",
                                 "base = endOfHole(slot);",
                                 "base = endOfHole(slot);\n                executed = base;")
                         .foundBy(
@@ -330,9 +326,8 @@ final class MemberMutants {
                 runtime(
                                 "membership/MemberChanges",
                                 "SOLE_FOUNDER_GROWS",
-                                "a node that bootstrapped a cluster alone may add members while it still has its"
-                                        + " bootstrap settings, so a restart on an empty disk would create a second"
-                                        + " cluster",
+                                "a single-member cluster adds members while its node still has bootstrap settings. A"
+                                        + " restart on an empty disk would then create a second cluster",
                                 "if (identity.founding().members().size() == 1",
                                 "if (changeRequest.withdrawn()")
                         .foundBy(

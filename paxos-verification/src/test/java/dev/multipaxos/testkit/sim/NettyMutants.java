@@ -22,8 +22,7 @@ final class NettyMutants {
                 netty(
                                 "client/ClientCall",
                                 "LOST_CALL_COUNTS_AS_REFUSED",
-                                "a client that loses its connection forgets that it has sent a command, and may report"
-                                        + " the command as not executed",
+                                "a client forgets that it has sent a command when it loses its connection",
                                 "void lost() {\n" + "        inFlight = false;",
                                 """
                                 void lost() {
@@ -34,8 +33,7 @@ final class NettyMutants {
                 netty(
                                 "client/CommandCalls",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
-                                "a command that a client resends after a lost connection gets a new sequence number,"
-                                        + " so it can be executed twice",
+                                "a client resends a command with a new sequence number after it loses its connection",
                                 """
                                 call.lost();
                                             resend = true;
@@ -65,8 +63,8 @@ final class NettyMutants {
                 netty(
                                 "client/ClientCall",
                                 "BOOKMARK_TRUSTED_IN_ANY_GROUP",
-                                "a read whose bookmark comes from a recreated group is served by a replica of the"
-                                        + " removed group that had the same name",
+                                "a group is removed and recreated. A replica of the old group serves a read with a"
+                                        + " bookmark from the new group",
                                 "termsOf(hostedGroup == 0 ? freshness : freshness.inGroup(hostedGroup))",
                                 "termsOf(freshness)")
                         .foundBy(

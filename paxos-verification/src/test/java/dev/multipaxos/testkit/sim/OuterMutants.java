@@ -68,15 +68,13 @@ final class OuterMutants {
                 wire(
                         "peer/MessageWriter",
                         "COVERED_RANGE_DROPPED",
-                        "the encoding of one part of a split promise loses the last slot that the part covers, so the"
-                                + " part seems to cover all later slots",
+                        "a part of a split promise is encoded without the end of its slot range",
                         ".setCoveredTo(promise.coveredTo())",
                         ".setCoveredTo(Long.MAX_VALUE)"),
                 wire(
                         "peer/MessageWriter",
                         "READ_ROUND_DROPPED",
-                        "the encoding of a heartbeat loses its round number, which links the acknowledgements to the"
-                                + " reads that they confirm",
+                        "a heartbeat is encoded without the round number that is used to confirm reads",
                         "beat.readRound()",
                         "Math.min(1, beat.readRound())"));
     }
@@ -100,8 +98,8 @@ final class OuterMutants {
                 storage(
                                 "journal/JournalRecovery",
                                 "TAIL_READ_THROUGH_THE_CACHE",
-                                "recovery reads the end of the journal through the page cache, and so trusts records"
-                                        + " that may never have reached the disk",
+                                "recovery trusts journal records that are in the page cache but may never have reached"
+                                        + " the disk",
                                 "disk.openPastCache(segment.name)",
                                 "disk.open(segment.name, false)")
                         .foundBy("storage.PowerLossTest.data_that_exists_only_in_the_page_cache_is_not_recovered"),
@@ -122,8 +120,8 @@ final class OuterMutants {
                 storage(
                         "journal/JournalRecovery",
                         "TORN_TAIL_REFUSED",
-                        "a partly written record that a crash left at the end of the journal is treated as corruption"
-                                + " instead of being removed",
+                        "recovery treats a partly written record at the end of the journal as corruption instead of"
+                                + " removing it",
                         "LOG.info(\"{}: truncated {} bytes at {}: an unfinished write\", scan.path(), dataEnd - end, end);",
                         """
                         if (dataEnd != end) {
@@ -169,8 +167,7 @@ final class OuterMutants {
                 storage(
                         "format/GroupIndex",
                         "INDEX_FORGETS_SLOTS",
-                        "the journal's index lists only the first slot in each block of a segment, so a lookup can"
-                                + " miss the other slots",
+                        "the journal's index lists only the first slot in each block of a segment",
                         "slotTo[count - 1] = Math.max(slotTo[count - 1], to);",
                         ""));
     }

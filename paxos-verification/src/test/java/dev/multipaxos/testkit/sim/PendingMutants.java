@@ -18,8 +18,8 @@ final class PendingMutants {
                 core(
                                 "SlotRanges",
                                 "GAP_IN_VOTES_SWALLOWED",
-                                "an acceptor merges its votes for two runs of slots into one run, which then includes"
-                                        + " the slot between them, in which it has not voted",
+                                "an acceptor merges its votes for two slot ranges, and so also claims a vote for the"
+                                        + " slot between them",
                                 "bounds[i] <= to + 1)",
                                 "bounds[i] <= to + 2)")
                         .pendingAs(TURNS),

@@ -27,7 +27,7 @@ final class PermissionMutants {
                 Mutant.runtime(
                                 "host/OperatorRequests",
                                 "CATALOG_REVEALS_GROUPS",
-                                "a client may copy the catalog, which names all groups, although it lacks permission"
+                                "a client can copy the catalog, which names all groups, although it lacks permission"
                                         + " for some of them",
                                 "else if (readsNames)",
                                 "else if (false)")

@@ -18,8 +18,8 @@ final class PlacementMutants {
                 Mutant.core(
                                 "Campaign",
                                 "WITNESS_KEEPS_QUIET",
-                                "after the leader fails, a newly added witness stays silent, so a member that missed"
-                                        + " the addition never asks it for a vote and no leader is elected",
+                                "a newly added witness does not contact a member that missed the addition. That member"
+                                        + " then never asks the witness for a vote",
                                 "revealProgress(effects);",
                                 "")
                         .foundBy("testkit.sim.HostWitnessFailoverTest"
@@ -27,57 +27,53 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 MACHINE,
                                 "CANCEL_SKIPS_THE_GROUP",
-                                "cancelling a move deletes the new replica at once, although the group may already"
-                                        + " have made that replica a member",
+                                "cancelling a move deletes the new replica at once, although that replica may already"
+                                        + " be a member",
                                 "group : movingTo(group, former)",
                                 "group : movingTo(group, former).settled()")
                         .foundBy(HOSTS + "a_move_can_be_cancelled_at_any_moment"),
                 Mutant.runtime(
                                 "host/ReplicaMover",
                                 "SOURCE_REBUILT_TOO_EARLY",
-                                "when a move is cancelled too late to stop it, the old host deletes its replica before"
-                                        + " the new replica has taken over",
+                                "a move is cancelled too late, and the old host deletes its replica before the new"
+                                        + " replica has taken over",
                                 "register.isRemoved(one.member())",
                                 "!register.members().contains(one.member()) && register.named().containsAll(one.member(), one.member())")
                         .foundBy(HOSTS + "a_cancellation_keeps_the_only_replica_until_the_target_has_taken_over"),
                 Mutant.wire(
                                 ENTRY,
                                 "CANCEL_REVIVES_DELETED_REPLICA",
-                                "cancelling a move brings back a member whose data was deleted when its host replaced"
-                                        + " it with an empty replica",
+                                "cancelling a move brings back a member whose data has been deleted",
                                 " && one.equals(on(one.host()))",
                                 "")
                         .foundBy(RULES + "a_cancellation_does_not_bring_back_a_replica_that_a_rebuild_has_deleted"),
                 Mutant.wire(
                                 ENTRY,
                                 "CANCELLED_MEMBER_ID_REUSED",
-                                "a replica that a cancelled move deleted is later recreated with the same member id,"
-                                        + " but without its promises",
+                                "a cancelled move deletes a replica, and a later replica reuses its member id",
                                 "(moves + 1)",
                                 "(newest().moves() + 1)")
                         .foundBy(RULES + "a_member_id_is_not_reused_after_a_cancelled_move"),
                 Mutant.runtime(
                                 MACHINE,
                                 "CANCEL_RETURNS_TO_RETIRED_HOST",
-                                "a move away from a retired host can be cancelled, which leaves the replica on a host"
-                                        + " that is about to be removed",
+                                "a move away from a retired host can be cancelled",
                                 "!retired.isEmpty()",
                                 "false")
                         .foundBy(RULES + "a_move_away_from_a_retired_host_cannot_be_cancelled"),
                 Mutant.wire(
                                 ENTRY,
                                 "REMOVAL_IGNORES_FORMER_SIZE",
-                                "a group is removed while it gains replicas, and its name becomes available for reuse"
-                                        + " although its original replicas still form a quorum",
+                                "a group is removed while it gains replicas. Its name can be reused although the"
+                                        + " original replicas still form a quorum",
                                 "2 * former > change.formerHosts().size()",
                                 "false")
                         .foundBy(RULES + "the_name_of_a_growing_group_stays_reserved_while_its_former_hosts_may_serve"),
                 Mutant.wire(
                                 ENTRY,
                                 "REMOVAL_IGNORES_EARLIER_REQUEST",
-                                "a group is removed after a cancelled request to shrink it, and its name becomes"
-                                        + " available for reuse although the smaller configuration may still have a"
-                                        + " quorum",
+                                "a request to shrink a group is cancelled, and the group is removed. Its name can be"
+                                        + " reused although the smaller configuration may still have a quorum",
                                 "Math.min(change.smallest(), hosts.size())",
                                 "hosts.size()")
                         .foundBy(RULES
@@ -85,17 +81,16 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 "host/catalog/Catalog",
                                 "FORMAT_1_KEEPS_ZONES",
-                                "during a rolling upgrade, the new library version already records the hosts' zones in"
-                                        + " the catalog while the old version does not, so their catalogs diverge",
+                                "during a rolling upgrade, only the new version records zones in the catalog, so the"
+                                        + " catalog's replicas diverge",
                                 "upgraded ? host : host.inFirstFormat()",
                                 "host")
                         .foundBy(RULES + "the_old_format_ignores_new_settings_and_refuses_new_commands"),
                 Mutant.runtime(
                                 POLICY,
                                 "FORMAT_1_MOVES_BACK",
-                                "during a rolling upgrade, the new library version lets a group move back to a host"
-                                        + " that it is still leaving while the old version refuses, so their catalogs"
-                                        + " diverge",
+                                "during a rolling upgrade, the new version allows a move that the old version refuses,"
+                                        + " so the catalog's replicas diverge",
                                 "return catalog.isUpgraded() ? \"\"",
                                 "return true ? \"\"")
                         .foundBy(
@@ -117,7 +112,7 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 MACHINE,
                                 "FULL_HOST_BECOMES_A_WITNESS",
-                                "a host may become a witness although it still has replicas with state machines",
+                                "a host can become a witness although it still has replicas with state machines",
                                 "catalog.hasFullReplicas(host.id())",
                                 "false")
                         .foundBy(RULES
@@ -125,8 +120,8 @@ final class PlacementMutants {
                 Mutant.runtime(
                                 "snapshot/SnapshotSender",
                                 "WITNESS_HOST_KEEPS_THE_LOG",
-                                "a group with a durable state machine takes no snapshot for its witness, so the"
-                                        + " journal of the witness's host grows without bound",
+                                "a group with a durable state machine takes no snapshot for its witness, whose journal"
+                                        + " then grows without bound",
                                 "HostedSnapshots.isHosted(store)",
                                 "false")
                         .foundBy(HOSTS + "a_witness_keeps_its_journal_short_and_never_leads"));

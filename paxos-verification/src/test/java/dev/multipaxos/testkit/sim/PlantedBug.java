@@ -32,8 +32,7 @@ enum PlantedBug implements Plant {
     PROMISE_NOT_WRITTEN(
             "a promise is kept in memory only", () -> new NotWritten(new Record.Promised(new Ballot(1, 1)))),
     PREFIX_NOT_WRITTEN(
-            "a node tells the leader that it has stored the log up to some slot, but its journal does not record that"
-                    + " those slots are chosen",
+            "a node reports slots as stored although its journal does not record that they are chosen",
             () -> new NotWritten(new Record.ChosenUpTo(1))),
     LYING_FORCE("the disk ignores fsync calls", LyingForce::new),
     DIRECTORY_NOT_SYNCED("the directory is never synced, so new file names are not durable", DirectoryNotSynced::new),
@@ -45,8 +44,7 @@ enum PlantedBug implements Plant {
     VALUE_CHANGED("an acceptor votes for a value other than the proposed one", ValueChanged::new),
     QUORUMS_THAT_MISS("one node treats its own vote as a phase-2 quorum", QuorumsThatMiss::new),
     WATERMARK_OF_ANOTHER_BALLOT(
-            "the commit index in a heartbeat is raised to the highest slot that any leader has proposed, so a follower"
-                    + " executes values that are not chosen",
+            "a heartbeat's commit index covers all slots that any leader has proposed, even those that are not chosen",
             WatermarkOfAnotherBallot::new),
     PROMISE_WITHOUT_VOTES("a promise omits the acceptor's votes", PromiseWithoutVotes::new);
 

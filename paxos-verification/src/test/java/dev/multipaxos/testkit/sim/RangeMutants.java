@@ -35,15 +35,15 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "READ_PASSES_A_HELD_WRITE",
-                        "a transaction commits although another transaction has locked a key that it read, in order to"
-                                + " write that key",
+                        "a transaction reads a key and commits although another transaction holds a write lock on that"
+                                + " key",
                         "return held(keys.start(), writer);",
                         ""),
                 of(
                         "machine/RangeState",
                         "READ_IGNORES_HELD_WRITES",
-                        "a read claims to be valid up to the range's clock, although a prepared transaction may still"
-                                + " write the key with an earlier timestamp",
+                        "a read claims to be valid up to the range's clock, although a prepared write may commit before"
+                                + " that timestamp",
                         "return writer == null ? clock : writer.getTimestamp() - 1;",
                         "return clock;"),
                 of(
@@ -62,15 +62,14 @@ final class RangeMutants {
                 of(
                         "machine/RangeMachine",
                         "DECIDED_BELOW_PREPARED",
-                        "a transaction's commit timestamp may be lower than the timestamp at which one of its ranges"
-                                + " prepared it",
+                        "a transaction can commit with a lower timestamp than the one at which a range prepared it",
                         "command.getSeen()));\n        if",
                         "command.hasDecide() ? 0 : command.getSeen()));\n        if"),
                 of(
                         "machine/Commits",
                         "FINISH_DOES_NOT_RAISE_CLOCK",
                         "a range unlocks the keys of a committed transaction without advancing its clock to the commit"
-                                + " timestamp, so a later write can get a lower timestamp",
+                                + " timestamp",
                         "state.advanceClock(decision.getTimestamp());",
                         ""),
                 of(
@@ -82,8 +81,8 @@ final class RangeMutants {
                 of(
                         "client/Commit",
                         "DECIDED_BY_THE_LATEST_END",
-                        "a transaction may commit until the latest of the deadlines that its ranges have set, instead"
-                                + " of the earliest",
+                        "a transaction's ranges each set a deadline, and the commit uses the latest deadline instead of"
+                                + " the earliest",
                         ".min()",
                         ".max()"),
                 of(
@@ -96,15 +95,14 @@ final class RangeMutants {
                 of(
                         "client/TransactionResolver",
                         "FORGOTTEN_TOO_EARLY",
-                        "the coordinator forgets a commit before all ranges have applied it, so a remaining range can"
-                                + " mistake it for an abort",
+                        "the coordinator forgets a commit before all ranges have applied it",
                         "commit.getTimestamp())",
                         "commit.getTimestamp()).applyToEither(Futures.done(), first -> first)"),
                 of(
                         "client/Commit",
                         "CLIENT_BELIEVES_ASK",
-                        "a client that gets no response to its commit asks the coordinator for the outcome, although"
-                                + " the coordinator reports a commit that it has already forgotten as aborted",
+                        "a client gets no response to its commit and asks the coordinator for the outcome. The"
+                                + " coordinator has already forgotten the commit and reports an abort",
                         "setDecide(decide))",
                         """
                         setDecide(decide))
@@ -145,29 +143,27 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "CHECKED_KEY_IS_NOT_HELD",
-                        "a key on which a transaction has only a condition is not locked, so its value can change"
-                                + " before the commit",
+                        "a transaction does not lock a key if it only checks a condition on that key",
                         "part.addReads(readNow(state, update.getKey()));",
                         ""),
                 of(
                         "client/Time",
                         "WAITS_FOR_A_WRONG_CLOCK",
-                        "a client waits for its commit timestamp to pass even if a wrong clock has put that timestamp"
-                                + " far in the future",
+                        "a client waits for its commit timestamp to pass, even if a wrong clock put it far in the"
+                                + " future",
                         "if (isFromWrongClock(timestamp)) {",
                         "if (false) {"),
                 of(
                         "client/TransactionResolver",
                         "WRONG_CLOCK_KEEPS_LOCKS",
-                        "prepared transactions do not expire, and so keep their locks, while their coordinator's clock"
-                                + " is far ahead of real time",
+                        "prepared transactions do not expire while their coordinator's clock is far ahead of real time",
                         "caller.time.isFromWrongClock(answer.getClock())",
                         "false"),
                 of(
                                 "upkeep/Maintenance",
                                 "CLOCK_IS_NOT_REPORTED",
-                                "ranges do not publish their clocks, so if a range's clock is far ahead, a new client"
-                                        + " reads at a timestamp whose versions that range has already discarded",
+                                "ranges do not publish their clocks, so a new client can read at a timestamp that is"
+                                        + " too old",
                                 "clockReport.run(caller::reportClock);",
                                 "")
                         .foundBy(
@@ -175,31 +171,28 @@ final class RangeMutants {
                 of(
                                 "machine/DiskRange",
                                 "WRITTEN_WITHIN_A_SLOT",
-                                "a replica saves its state in the middle of a slot, so after a crash its store has"
-                                        + " changes from a slot that it will execute again",
+                                "a replica saves its state in the middle of a slot instead of between slots",
                                 "if (isInSlot) {",
                                 "if (false) {")
                         .foundBy("testkit.ranges.RangeReplicasTest.a_replica_in_a_store_equals_a_replica_in_the_heap"),
                 of(
                                 "client/Time",
                                 "SLOW_TIME_IS_BELIEVED",
-                                "a client that asks a host for the time uses even a slow response, overestimates the"
-                                        + " time, and pushes the ranges' clocks too far ahead",
+                                "a client asks a host for the time and trusts even a slow response, so it overestimates"
+                                        + " the time",
                                 "tripNanos <= usualNanos",
                                 "true")
                         .foundBy("ranges.client.TimeTest.the_time_is_requested_again_after_a_slow_response"),
                 of(
                         "client/RangeClient",
                         "GET_PASSES_A_HELD_WRITE",
-                        "a read outside a transaction does not wait for a prepared write to its key, and can miss a"
-                                + " commit that was already acknowledged",
+                        "a read outside a transaction does not wait for a prepared write to its key",
                         "met.size() > 1",
                         "true"),
                 of(
                         "machine/Reads",
                         "VIEW_AHEAD_OF_THE_CLOCK",
-                        "a range serves a snapshot read at a timestamp that its clock has not reached, so a later"
-                                + " commit can still change that snapshot",
+                        "a range serves a snapshot read at a timestamp that its clock has not reached",
                         "if (at > state.clock) {",
                         "if (false) {"),
                 of(
@@ -212,21 +205,19 @@ final class RangeMutants {
                 of(
                         "client/SnapshotRead",
                         "VIEW_MISSES_OWN_WRITES",
-                        "a snapshot read may return older data than its client has already seen",
+                        "a snapshot read can return older data than its client has already seen",
                         "long seen = client.caller.seen();",
                         "long seen = 0;"),
                 of(
                         "client/ClientTransaction",
                         "COMMIT_WAIT_SKIPPED",
-                        "a commit is acknowledged before its timestamp is certainly in the past, so a later operation"
-                                + " can get a lower timestamp",
+                        "a commit is acknowledged before its timestamp is certainly in the past",
                         "if (newest == 0) {",
                         "if (true) {"),
                 of(
                                 "client/SnapshotRead",
                                 "VIEW_TELLS_THE_FUTURE",
-                                "a snapshot read returns values whose timestamps may still be in the future, so a"
-                                        + " later read can miss them",
+                                "a snapshot read returns values whose timestamps may still be in the future",
                                 "ageMicros == 0 && newest > 0",
                                 "false")
                         .foundBy(
@@ -251,8 +242,8 @@ final class RangeMutants {
                 of(
                         "machine/TransferSteps",
                         "CLOCK_NOT_HANDED_OVER",
-                        "a range that receives keys in a split or merge does not advance its clock to the sender's, so"
-                                + " new writes can get lower timestamps than old ones",
+                        "a range that receives keys in a split or merge does not advance its clock to the sender's"
+                                + " clock",
                         "state.advanceClock(giversClock);",
                         ""),
                 of(
@@ -265,8 +256,8 @@ final class RangeMutants {
                 of(
                                 "upkeep/RangeMaintainer",
                                 "REMOVED_WITH_A_COMMIT",
-                                "a range that a merge has emptied is removed before the other ranges have applied the"
-                                        + " commits that it coordinated, so those commits look aborted",
+                                "a merge removes an emptied range before the other ranges have applied the commits that"
+                                        + " it coordinated",
                                 "getDecisionsCount() > 0",
                                 "getDecisionsCount() < 0")
                         .foundBy(
@@ -274,16 +265,15 @@ final class RangeMutants {
                 of(
                                 "machine/Versions",
                                 "DELETED_KEY_RETURNS",
-                                "during a split or merge, the record of a key's deletion is garbage-collected before"
-                                        + " it reaches the receiving range, so the key reappears",
+                                "during a split or merge, a key's tombstone is discarded before it reaches the"
+                                        + " receiving range, so the key reappears",
                                 "!version.hasValue() && keepsDeletions",
                                 "false")
                         .foundBy(STEPS + "a_key_that_is_deleted_during_a_long_transfer_stays_deleted"),
                 of(
                                 "machine/TransferSteps",
                                 "REMOVED_RANGE_OPENS_AGAIN",
-                                "a delayed step of a split recreates a range that was already removed, and the"
-                                        + " recreated range takes over keys",
+                                "a delayed step of a split recreates a removed range, which then takes over keys",
                                 "taking.getToken() == step.getToken()",
                                 "true")
                         .foundBy(STEPS + "a_range_that_a_delayed_transfer_recreates_receives_no_keys"));

@@ -18,8 +18,8 @@ final class ReadMutants {
                 core(
                                 "QuorumReads",
                                 "READS_WHAT_IT_KNOWS",
-                                "a quorum read waits only for the slots that the reading node has seen, and not for"
-                                        + " the later slots that the other members report",
+                                "a quorum read ignores the slots that other members report, and waits only for those"
+                                        + " that its node has seen",
                                 "answered | seat, Math.max(upTo, seen), ticks",
                                 "answered | seat, upTo, ticks")
                         .foundBy("core.QuorumReadsTest"
@@ -42,16 +42,15 @@ final class ReadMutants {
                 core(
                                 "QuorumReads",
                                 "QUESTIONS_NUMBERED_ANEW",
-                                "a restarted node reuses the request numbers of its quorum reads, and so takes a"
-                                        + " response from before the restart for the response to a new request",
+                                "a restarted node reuses the request numbers of its quorum reads, so an old response"
+                                        + " can match a new request",
                                 "Math.max(begun + 1, reads.get(reads.size() - 1))",
                                 "begun + 1")
                         .foundBy("core.QuorumReadsTest.a_response_to_a_request_from_before_a_restart_is_ignored"),
                 runtime(
                                 "calls/LastReadIndex",
                                 "AGE_SINCE_THE_ANSWER",
-                                "the age of a read index is counted from the response instead of from the request, so"
-                                        + " a read can see older data than its caller allows",
+                                "the age of a read index is measured from the response instead of from the request",
                                 "askedNanos = whenAskedNanos;",
                                 "askedNanos = nanoTime.getAsLong();")
                         .foundBy(
@@ -59,8 +58,7 @@ final class ReadMutants {
                 runtime(
                                 "calls/PendingReads",
                                 "BOOKMARK_PASSED_OVER",
-                                "a read ignores its bookmark (the last slot that the caller has seen), and runs before"
-                                        + " the node has executed that slot",
+                                "a read runs before the node has executed the slot that the read's bookmark names",
                                 "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
                                 "apply.read(slot, read, mayAnswer);")
                         .foundBy(

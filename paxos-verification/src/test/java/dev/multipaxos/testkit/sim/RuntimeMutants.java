@@ -15,8 +15,8 @@ final class RuntimeMutants {
         return List.of(runtime(
                 "journal/JournalJob",
                 "LOOP_FORCES_LATE",
-                "when the event loop runs the journal's fsync itself, it sends the waiting messages before the fsync,"
-                        + " which may still fail",
+                "when the event loop itself calls fsync, it sends the waiting messages before the fsync instead of"
+                        + " after it",
                 "context.handOver();\n" + "            if (writeOnLoop()) {",
                 "context.durable(ticket);\n" + "            if (writeOnLoop()) {"));
     }
@@ -33,15 +33,15 @@ final class RuntimeMutants {
                 runtime(
                         "session/Sessions",
                         "FLOOR_IGNORED",
-                        "a late duplicate of a command is executed again after the client has acknowledged the result"
-                                + " and the session has discarded it",
+                        "a duplicate command is executed again if it arrives after the session has discarded the"
+                                + " original's result",
                         "if (sequence < session.floor) {",
                         "if (sequence < 0) {"),
                 runtime(
                         "session/Sessions",
                         "WINDOW_IGNORED",
-                        "a command is executed although its sequence number is too far ahead of the oldest result that"
-                                + " its session keeps",
+                        "a session executes a command whose sequence number is too far ahead of the oldest stored"
+                                + " result",
                         "if (sequence - session.floor >= window) {",
                         "if (sequence - session.floor == Long.MAX_VALUE) {"),
                 runtime(
@@ -59,8 +59,8 @@ final class RuntimeMutants {
                 runtime(
                         "execution/Execution",
                         "SESSION_EXPIRES_IN_USE",
-                        "a command does not renew its session before the batch's expiry check, so a session that is in"
-                                + " use can expire",
+                        "sessions are checked for expiry before a batch's commands renew them, so a session in use can"
+                                + " expire",
                         "sessions.touch(command.session());",
                         ""),
                 runtime(
@@ -96,15 +96,15 @@ final class RuntimeMutants {
                 runtime(
                         "session/Sessions",
                         "SMALL_SESSION_GOES",
-                        "when the results that sessions keep exceed their size limit, the smallest session is evicted"
+                        "when the sessions' stored results exceed the size limit, the smallest session is evicted"
                                 + " instead of the largest",
                         ".max(Comparator.<Session>comparingLong(session -> session.bytes)",
                         ".min(Comparator.<Session>comparingLong(session -> session.bytes)"),
                 runtime(
                         "session/Session",
                         "ANSWERS_BELOW_THE_FLOOR_KEPT",
-                        "a session does not discard a result that the client has acknowledged, and later returns it"
-                                + " for a different command",
+                        "a session keeps a result that it should discard, and later returns that result for a different"
+                                + " command",
                         "                answers[index(sequence)] = null;\n",
                         ""),
                 runtime(
@@ -163,8 +163,7 @@ final class RuntimeMutants {
                 session(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
-                        "a call receives the result of another command, because the lookup in the buffer of pending"
-                                + " calls does not compare sequence numbers",
+                        "a call receives another command's result, because sequence numbers are not compared",
                         "call != null && call.sequence() == sequence",
                         "call != null"),
                 runtime(
@@ -182,8 +181,8 @@ final class RuntimeMutants {
                 runtime(
                         "calls/PendingProposals",
                         "REFUSED_FOR_ANOTHER_FORWARD",
-                        "when the leader rejects one message of forwarded commands, the follower also treats the"
-                                + " commands in its other messages as rejected",
+                        "when the leader rejects one message of forwarded commands, the follower treats its other"
+                                + " messages as rejected too",
                         "&& call.forward() == id) {",
                         "&& call.forward() != 0) {"),
                 runtime(
@@ -196,8 +195,8 @@ final class RuntimeMutants {
                 runtime(
                         "calls/Forwarder",
                         "REFUSED_AND_PROPOSED",
-                        "a leader tells a follower that it has rejected the follower's forwarded commands, although it"
-                                + " has proposed them",
+                        "a leader proposes a follower's forwarded commands, but tells the follower that they were"
+                                + " rejected",
                         "public void proposed(int proposedBytes) {}",
                         """
                         public void proposed(int proposedBytes) {
@@ -213,8 +212,8 @@ final class RuntimeMutants {
                 runtime(
                         "calls/Batcher",
                         "DROPPED_AND_PROPOSED",
-                        "a leader that steps down reports its queued commands as dropped, but keeps them and proposes"
-                                + " them when it leads again",
+                        "a leader steps down and reports its queued commands as dropped, but proposes them when it"
+                                + " leads again",
                         "        waiting.clear();\n        waitingBytes = 0;",
                         ""),
                 runtime(
@@ -248,8 +247,8 @@ final class RuntimeMutants {
                 runtime(
                         "calls/PendingProposals",
                         "DEADLINE_FORGOTTEN",
-                        "the check for expired calls does not schedule another check for the remaining calls, so they"
-                                + " can miss their deadlines",
+                        "the check for expired calls is not rescheduled, so the remaining calls can miss their"
+                                + " deadlines",
                         "            earliestDeadline = Math.min(earliestDeadline, deadline);",
                         ""),
                 runtime(

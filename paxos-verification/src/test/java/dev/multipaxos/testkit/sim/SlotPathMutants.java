@@ -53,8 +53,7 @@ final class SlotPathMutants {
                 Mutant.runtime(
                                 "host/ProposalWindow",
                                 "PLACE_KEPT_FOREVER",
-                                "a place in the proposal window never expires, so groups without a quorum can take all"
-                                        + " places and block the other groups",
+                                "a group without a quorum keeps its place in the proposal window forever",
                                 "nowNanos - periodStartNanos >= periodNanos",
                                 "false")
                         .foundBy(
@@ -70,24 +69,24 @@ final class SlotPathMutants {
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "FORWARDED_COMMAND_WAITS",
-                                "a busy leader delays telling its followers that a slot is chosen, although a follower"
-                                        + " is waiting for a command that it forwarded",
+                                "a busy leader delays announcing a chosen slot, although a follower is waiting for a"
+                                        + " forwarded command in that slot",
                                 "followersWait = areAwaited;",
                                 "")
                         .foundBy(TEST + "a_forwarded_command_does_not_wait_for_a_deferred_announcement"),
                 Mutant.runtime(
                                 "host/GroupLoop",
                                 "WATCH_WAITS",
-                                "a follower with a watch does not ask its busy leader to report chosen slots"
-                                        + " immediately, so the watch sees changes late",
+                                "a follower with a watch does not ask its busy leader to announce chosen slots"
+                                        + " immediately",
                                 "parts.reads().renew();",
                                 "")
                         .foundBy(TEST + "a_watch_on_a_follower_sees_each_command_without_delay"),
                 Mutant.runtime(
                                 "host/SlotPath",
                                 "STEADY_GROUP_NEVER_VISITED",
-                                "a leader on the fast path gets no clock ticks even when it makes no progress, so it"
-                                        + " never resends a lost proposal",
+                                "a stalled leader on the fast path gets no clock ticks, so it never resends a lost"
+                                        + " proposal",
                                 "return hasGrown && host.nowNanos() - proposedNanos < host.electionNanos();",
                                 "return true;")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),

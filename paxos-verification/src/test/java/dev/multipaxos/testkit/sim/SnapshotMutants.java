@@ -44,8 +44,7 @@ final class SnapshotMutants {
                 runtime(
                         "session/Sessions",
                         "RESTORED_ANSWERS_NOT_COUNTED",
-                        "the results in sessions that are restored from a snapshot do not count towards the size limit"
-                                + " for such results",
+                        "results that are restored from a snapshot do not count towards the sessions' size limit",
                         "        logTimeMillis = header.logTimeMillis();\n        countAnswers();",
                         "        logTimeMillis = header.logTimeMillis();"),
                 runtime(
@@ -133,8 +132,8 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "RESTATED_WHERE_IT_GOES",
-                                "journal truncation may delete the new copies of the promise and other metadata, which"
-                                        + " were appended so that they would survive it",
+                                "the promise and other metadata are copied before a journal truncation, but the"
+                                        + " truncation can delete the copies too",
                                 "restatedFrom = storage.durablePosition();",
                                 "restatedFrom = 0;")
                         .foundBy("runtime.journal.JournalWriterTest"
@@ -170,8 +169,8 @@ final class SnapshotMutants {
                 core(
                                 "Replay",
                                 "VOTE_BELOW_AN_INSTALL_EXECUTED",
-                                "a node that has lost an installed snapshot executes its own old votes for the"
-                                        + " snapshot's slots, although other values may have been chosen",
+                                "a node loses an installed snapshot and then executes its own stale votes for the"
+                                        + " snapshot's slots",
                                 "            forgetVotesUpTo(snapshot.slot());\n",
                                 "")
                         .foundBy(
@@ -180,7 +179,7 @@ final class SnapshotMutants {
                                 "Replica",
                                 "LEADS_ON_OVER_AN_INSTALL",
                                 "a leader keeps leading after it installs a snapshot that covers one of its pending"
-                                        + " proposals, although it cannot tell whether that proposal was chosen",
+                                        + " proposals",
                                 "if (proposer.hasProposedUpTo(upTo)) {",
                                 "if (upTo < 0) {")
                         .foundBy(
@@ -212,8 +211,8 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "SKIPPED_AND_NOT_EXECUTED",
-                                "a call is reported as not executed, although its command may be in one of the slots"
-                                        + " that the node skipped by installing a snapshot",
+                                "a call is reported as not executed, although an installed snapshot may include its"
+                                        + " command",
                                 "        completionSink.skipped(); // before any command after the snapshot is executed\n",
                                 "")
                         .foundBy(
