@@ -70,8 +70,9 @@ class SegmentReuseTest extends SmallSegments {
         }
     }
 
+    /** If a write covered only part of the page, the operating system could have to read the old page from disk. */
     @Test
-    void a_batch_pads_a_new_page_with_zeros_so_that_the_page_need_not_be_read_first() throws Exception {
+    void a_batch_that_starts_a_new_page_fills_the_rest_of_the_page_with_zeros() throws Exception {
         write(1, 9);
         trim(1, 6);
         runBackgroundTasks();
@@ -189,9 +190,10 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1. Such records expose the unsafe reuse of a file whose fsync has failed.
-     * When that file is reused, a new record puts the same bytes into a sector that the failed write had put there.
-     * {@link MemoryDisk} then skips the sector as unchanged, so the new record never reaches the disk.
+     * Creates a record whose bytes are all 1. Such records show why a file must not be reused after its fsync has
+     * failed. The failed write leaves a sector of ones in the page cache, but not on the disk. If the file is reused, a
+     * new record writes the same ones to that sector. {@link MemoryDisk} then skips the sector as unchanged, so the new
+     * record never reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -291,7 +293,7 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     @Test
-    void a_stale_manifest_is_detected_by_the_first_records_of_an_omitted_segment() throws Exception {
+    void a_start_detects_a_stale_manifest_because_an_unlisted_segment_holds_a_record() throws Exception {
         byte[] old = manifestBeforeTheLastSegment();
         MemoryDisk after = disk.afterPowerLoss(MemoryDisk.Survivors.NOTHING, new SplittableRandom(1));
         assertThat(Fixture.contents(after.copy())).hasSize(5);
@@ -344,8 +346,9 @@ class SegmentReuseTest extends SmallSegments {
         assertThat(disk.bytesRead).isLessThan(20L * segmentBytes);
     }
 
+    /** A trimmed segment is renamed for reuse. */
     @Test
-    void the_new_name_of_a_reused_file_is_durable_before_it_becomes_a_spare() throws Exception {
+    void a_trimmed_segment_becomes_a_spare_only_after_the_rename_is_durable() throws Exception {
         write(1, 9);
         trim(1, 2);
         runBackgroundTasks();

@@ -416,7 +416,7 @@ class BackupTest {
     }
 
     @Test
-    void restoring_a_survivor_that_has_lost_chosen_slots_requires_the_allow_incomplete_option() throws Exception {
+    void a_restore_from_a_survivor_that_has_lost_chosen_slots_needs_the_allow_incomplete_option() throws Exception {
         Membership alone = members(1);
         MemoryStorage survivor = new MemoryStorage();
         survivor.open(1, BootstrapConfigCodec.encode(BootstrapCheck.record(1, alone, Limits.defaults())));

@@ -8,7 +8,10 @@ import java.nio.charset.StandardCharsets;
 /** Reads the fields that a {@link FieldWriter} wrote. Malformed input causes a {@link MalformedException}. */
 final class FieldReader {
 
-    /** Signals malformed input. */
+    /**
+     * Signals malformed input. {@link KvCodec} and the state machine put the reason after a phrase that names the
+     * input, such as "the command cannot be read: ". In a reason, "it" therefore means the input.
+     */
     static final class MalformedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 

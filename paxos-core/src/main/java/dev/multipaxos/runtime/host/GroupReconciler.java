@@ -175,9 +175,9 @@ final class GroupReconciler {
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
         // After a restore from a backup, the catalog assigns replicas to this host before the host has registered its
-        // storage id in the catalog. These replicas must not open until the host has registered. Otherwise the host
-        // could vote, be restored again without anyone noticing, and then vote without remembering its earlier
-        // promises.
+        // storage id (the random id of its data directory) in the catalog. These replicas must not open until the host
+        // has registered. Suppose that the host votes and is then restored a second time, which erases its promises and
+        // gives it a new storage id. The catalog can refuse that host only if it knows the first storage id.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
@@ -239,9 +239,9 @@ final class GroupReconciler {
     }
 
     /**
-     * Called when the local catalog is known to be up to date. That is the case once it has executed a command that
-     * this host proposed after the host's latest start. The local catalog has then also executed every command that the
-     * host acted on before that start.
+     * Called when this host's copy of the catalog is known to be up to date. After a crash, the copy may lack changes
+     * that the host had already acted on. After each start, the host therefore proposes a command to the catalog's log.
+     * Once the host has executed that command, it has also executed all those earlier changes.
      */
     void onCurrent() {
         follow();

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Renews every open session by requesting the list of sessions and proposing one keep-alive for each. Afterwards, log
- * time (the time given by the batches' timestamps) can advance by any amount below the session timeout, and no session
- * expires. A session that is missing from the list needs no keep-alive, because it was opened after the list was
- * requested. Owned by the event loop.
+ * Renews every open session, so that the leader can move log time forward in a large step without expiring any of them.
+ * Log time is the time given by the batches' timestamps, and the leader needs such steps when log time lags behind the
+ * wall clock. A renewal requests the list of sessions and then proposes one keep-alive for each. A session that is
+ * missing from the list needs no keep-alive, because it was opened after the list was requested. Owned by the event
+ * loop.
  */
 public final class SessionRefresh {
 
@@ -29,7 +30,8 @@ public final class SessionRefresh {
     private boolean dropped; // the pending response is obsolete
     private long askedMillis; // the log time of the request; NONE if the batch only advances the time
     private List<Long> left = List.of(); // ids of the sessions still to refresh
-    private boolean all; // whether the remaining ids still include every open session
+    // Whether "left" is still the whole list of open sessions, because no batch has been taken from it yet.
+    private boolean all;
     private long lastSlot; // slot of the last refresh batch; 0 until all batches are proposed
 
     SessionRefresh(LongSupplier logMillis, Runnable askSessions) {
@@ -38,10 +40,10 @@ public final class SessionRefresh {
     }
 
     /**
-     * Begins a renewal by requesting the list of sessions, unless a renewal is in progress. After the renewal, log time
-     * may advance only a limited distance beyond the log time at which the list was requested. A renewal therefore
-     * gains little if log time is already far behind (stale). In that case this method instead requests a batch that
-     * brings log time up to date.
+     * Begins a renewal by requesting the list of sessions, unless a renewal is in progress. When the renewal ends,
+     * {@link LogClock} steps forward, but by less than half the session timeout, counted from the log time of this
+     * request. If that log time is stale (far behind the leader's clock), the step gains little. In that case, this
+     * method does not begin a renewal, and instead requests a batch that brings log time up to date.
      *
      * @param sinceMillis the earliest log time that is not stale
      */

@@ -51,8 +51,8 @@ public record DiscoveryService(
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // A caller has no name if there is no authorizer, or if the caller has connected without TLS. In both cases,
-        // the caller could be a member.
+        // Only members may get an id, but a caller without a name cannot be checked, so it is accepted too. A caller
+        // has no name if there is no authorizer, or if the caller has connected without TLS.
         String problem = caller.name().isEmpty() || Permission.isMember(caller)
                 ? proposer.problem()
                 : "the certificate of " + caller.name() + " identifies a client, not a member";

@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops the ranges on a host from growing once they together reach the host's heap limit for range data. A follower
  * cannot refuse a command on its own, because all replicas must reach the same result. The guard therefore proposes a
- * <i>claim</i> to each range that grows. The claim makes all replicas discard their overwritten versions (their
- * history) and, if that is not enough, refuse new data. The claim expires unless it is renewed. Thread-safe.
+ * command, the <i>claim</i>, to each range that grows. The claim makes all replicas of the range discard its
+ * <i>history</i>: the old values of keys that have since been overwritten. If that frees too little memory, the claim
+ * also makes the replicas refuse new data. The claim expires unless it is renewed. Thread-safe.
  */
 public final class HeapGuard {
 

@@ -56,8 +56,8 @@ final class AtomicRun<S, C, R> {
     /**
      * Runs a simulation.
      *
-     * @param failurePercent the percentage of calls with an unknown outcome, and also the percentage that fail
-     *     definitely
+     * @param failurePercent the chance of each of the two kinds of failure. With 10, about 10% of the calls end with an
+     *     unknown outcome, and another 10% fail without being executed
      */
     static <S, C, R> AtomicRun<S, C, R> run(
             Specification<S, C, R> specification,

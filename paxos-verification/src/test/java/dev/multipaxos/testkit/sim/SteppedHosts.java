@@ -42,7 +42,10 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
         }
     }
 
-    /** {@return whether a frame is neither a host heartbeat nor a frame of the catalog} */
+    /**
+     * {@return whether a frame (network message) belongs to one of the application's groups} The other frames are the
+     * heartbeats between hosts, and the frames of the catalog, which is the internal group that lists all groups.
+     */
     static boolean isOfGroup(Bytes frame) {
         try {
             return !HostHeartbeat.isIn(frame) && PeerCodec.address(frame).group() != BootstrapConfig.CATALOG;
@@ -60,7 +63,7 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
     GroupType<?, ?, ?> typeFor(SimulatedHost at, String name, SplittableRandom choice) {
         List<Ledger.Kind> kinds = List.of(Ledger.Kind.values());
         Ledger.Kind kind = kinds.get(choice.nextInt(kinds.size()));
-        // Only the first ten groups may have large snapshots.
+        // Only the first ten groups, whose names are g0 to g9, may have large snapshots.
         return host(at.id).type(kind == Ledger.Kind.LARGE && name.length() > 2 ? Ledger.Kind.SMALL : kind);
     }
 

@@ -36,7 +36,13 @@ public final class KnownMembershipVersion {
         return new KnownMembershipVersion(latest);
     }
 
-    /** Records a connection to a member that has not yet reported its version. */
+    /**
+     * Records a new connection to a member.
+     *
+     * @param knowsChanges whether the member's library supports membership changes. If it does, the member will report
+     *     its membership version to {@link #onDescription}. If it does not, the member counts as behind if another
+     *     member has already reported a membership change
+     */
     public void connected(boolean knowsChanges) {
         behind = !knowsChanges && latest.version > 0;
     }
