@@ -153,7 +153,7 @@ class CheckpointsTest {
     }
 
     @Test
-    void truncating_the_wal_waits_for_a_checkpoint_after_a_large_commit(@TempDir Path directory) throws Exception {
+    void wal_truncation_waits_until_a_large_commit_is_checkpointed(@TempDir Path directory) throws Exception {
         List<LocalMember> running = new CopyOnWriteArrayList<>();
         List<Long> sizes = new CopyOnWriteArrayList<>();
         CrashPoints largeCommit = moment -> {

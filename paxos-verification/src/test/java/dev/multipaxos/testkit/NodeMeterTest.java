@@ -80,7 +80,10 @@ class NodeMeterTest {
         }
     }
 
-    /** Also checks that a meter sees the executions and fsyncs of commands that were proposed on other nodes. */
+    /**
+     * A command or read is reported as answered only to the meter of the node on which it was made. Executions and
+     * fsyncs happen on every node, so the meters of the other nodes see those too.
+     */
     @Test
     void a_meter_sees_only_the_requests_made_on_its_own_node() {
         try (Cluster cluster = new Cluster(3).startAll()) {

@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import peerbench.Keys;
 
-/** Stores each command in RocksDB. The count of commands is not stored, so this suits only runs without restarts. */
+/**
+ * Stores each command in RocksDB, under a key made from a running number. That number is kept only in memory, so do not
+ * use this class in a benchmark that restarts nodes.
+ */
 final class RocksTable extends RocksStateMachine<Bytes, Long> {
     private final LongSupplier nextNumber;
 

@@ -20,9 +20,9 @@ import java.util.function.Predicate;
 
 /**
  * Obtains a read index for pending reads. The reads that arrive in one iteration (turn) of the event loop share one
- * request. If this node is the leader, the request goes to the local replica. Otherwise it goes to the leader or to a
- * quorum of members. If the request is refused, the reads are retried with the leader until their deadline. Owned by
- * the event loop.
+ * request. If this node is the leader, the request goes to its own {@link Replica}, the object that runs the Paxos
+ * protocol. Otherwise it goes to the leader or to a quorum of members. If the request is refused, the reads are retried
+ * with the leader until their deadline. Owned by the event loop.
  */
 public final class PendingReads {
 
@@ -172,10 +172,10 @@ public final class PendingReads {
     }
 
     /**
-     * Serves reads under the leader's lease, without contacting other members. While this node holds the lease, every
-     * acknowledged command is in a slot that this node knows to be chosen. The lease is checked after the reads have
-     * arrived. Each read therefore sees every command that was acknowledged before the read arrived. Without a lease,
-     * the reads are handled like linearizable reads.
+     * Serves reads under the leader's lease, without contacting other members. Each read must see every command that
+     * was acknowledged before the read arrived. This method runs after the reads have arrived. If this node holds the
+     * lease now, it knows that all those commands are chosen, so the end of its chosen prefix serves as the read index.
+     * Without a lease, the reads are handled like linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());

@@ -175,8 +175,10 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks an initial member that has not voted yet and whose data directory was restored from another cluster. The
-     * member must hold the whole restored history, and must not hold any later slot of the old cluster.
+     * Checks the state of an initial member whose data directory was created by a restore. A restore starts a new
+     * cluster from the history of a previous cluster, up to the origin's slot. Before the member first votes, it must
+     * hold all of that history and no later slot of the previous cluster. In the messages, {@code origin.text()}
+     * supplies a phrase such as "restored from cluster X up to slot N".
      */
     private void checkRestored(BootstrapConfig.Origin origin, long begun, long executed) throws StorageException {
         if (begun > origin.slot()) {
@@ -219,8 +221,8 @@ public final class StorageRecovery {
                 throw new StorageRefused(
                         StorageRefused.Reason.OLD_COPY,
                         requirement.refusal() + " (started with " + storage
-                                + "). If the refusal came from a copy of the whole cluster and not from a real"
-                                + " member, stop that copy, and start this node once with forgetRefusal(true)");
+                                + "). If this node was refused by a clone of the cluster, started from copied"
+                                + " disks, stop the clone, and start this node once with forgetRefusal(true)");
             }
         } catch (WireException e) {
             throw new StorageException(
@@ -332,9 +334,11 @@ public final class StorageRecovery {
 
     /**
      * Replaces the bootstrap configuration of a node that has never voted (see decision 32 in {@code docs/decisions}).
-     * The peers' recorded storage ids, which identify their data directories, are kept. Each is kept with the id of the
-     * cluster in which it was recorded. If the original configuration is restored later, the node therefore still
-     * rejects a peer that returns with a different data directory.
+     * This also changes the cluster id, which is derived from the configuration.
+     *
+     * <p>The journal holds the storage ids of the peers, which identify their data directories. This method keeps those
+     * ids and labels them with the old cluster id, because the operator may later go back to the old configuration. The
+     * node must then still reject a peer that returns with a different data directory.
      */
     private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
@@ -389,11 +393,13 @@ public final class StorageRecovery {
     }
 
     /**
-     * Writes an {@code Installed} record if the state machine starts at a slot that the journal does not account for.
-     * The record keeps this node's votes up to that slot from being mistaken for the chosen values. The state can be
-     * ahead of the journal in two cases. A snapshot from another member may have become durable before the record of
-     * its installation did. Or the state machine's own store may hold the effect of a chosen value while the journal
-     * still holds this node's vote for another value.
+     * Writes an {@code Installed} record if the state machine starts at a slot that the journal does not mark as
+     * chosen. Up to that slot, the journal may hold this node's votes for values that were not chosen. The record makes
+     * later replays discard those votes, instead of treating them as the chosen values.
+     *
+     * <p>The state can be ahead of the journal in two cases. A snapshot from another member may have become durable
+     * before the record of its installation did. Or the state machine's own store may hold the effect of a chosen value
+     * while the journal still holds this node's vote for another value.
      */
     private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.vouchesFor(slot)

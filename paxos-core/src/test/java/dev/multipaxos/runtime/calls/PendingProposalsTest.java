@@ -99,8 +99,9 @@ class PendingProposalsTest {
         return call;
     }
 
+    /** The snapshot may already include the command's effect, so the retry must be recognizable as a duplicate. */
     @Test
-    void a_call_that_an_installed_snapshot_may_cover_is_resent_with_the_same_sequence_number() {
+    void a_call_is_resent_with_the_same_sequence_number_after_a_snapshot_is_installed() {
         added();
         openSession();
         proposals.submit(leader, 0);

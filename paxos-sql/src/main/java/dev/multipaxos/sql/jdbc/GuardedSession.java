@@ -99,7 +99,10 @@ final class GuardedSession {
         }
     }
 
-    /** Runs a query for the driver's own use. It sees an open transaction, but never begins one. */
+    /**
+     * Runs a query for the driver's own use. If the connection has an open transaction, the query runs inside it.
+     * Otherwise the query uses a separate session, so that it does not begin a transaction on the connection.
+     */
     Result lookUp(String sql, Cell... arguments) throws SQLException {
         SqlProto.Statement query = SqlProto.Statement.newBuilder()
                 .setSql(sql)

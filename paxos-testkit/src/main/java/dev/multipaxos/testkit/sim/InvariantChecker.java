@@ -89,7 +89,7 @@ final class InvariantChecker {
         long before = reads.getOrDefault(id, 0L);
         check(
                 slot >= before,
-                () -> "linearizable reads: node " + node + " reads after slot " + slot + ", but slot " + before
+                () -> "linearizable reads: node " + node + " reads the state at slot " + slot + ", but slot " + before
                         + " was executed before the read was submitted");
         load.read(id, slot);
     }

@@ -15,8 +15,8 @@ public final class FrameException extends IOException {
     /**
      * Creates the exception.
      *
-     * @param message describes the violation; it has no subject, because the name of the remote side is put in front of
-     *     it
+     * @param message what the remote side did, such as "sent a second hello"; the log line puts the remote side's name
+     *     before this text
      * @param sendToPeer whether to send the message to the remote side even if that side has not passed the handshake
      */
     FrameException(String message, boolean sendToPeer) {
