@@ -70,7 +70,10 @@ class SegmentReuseTest extends SmallSegments {
         }
     }
 
-    /** If a write covered only part of the page, the operating system could have to read the old page from disk. */
+    /**
+     * A reused file has old content on disk. Before the operating system changes only part of a page, it may have to
+     * read that page from disk. Writing the whole page avoids this read.
+     */
     @Test
     void a_batch_that_starts_a_new_page_fills_the_rest_of_the_page_with_zeros() throws Exception {
         write(1, 9);
@@ -190,10 +193,10 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1. Such records show why a file must not be reused after its fsync has
-     * failed. The failed write leaves a sector of ones in the page cache, but not on the disk. If the file is reused, a
-     * new record writes the same ones to that sector. {@link MemoryDisk} then skips the sector as unchanged, so the new
-     * record never reaches the disk.
+     * Creates a record whose bytes are all 1, so that a new record can write exactly the same bytes to a sector as an
+     * old record did. This exposes the wrong reuse of a file whose fsync has failed. After the failure, the old
+     * record's sector is in the page cache, but not on the disk. If a new record writes the same bytes to that sector,
+     * {@link MemoryDisk} skips the sector as unchanged, so the new record never reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -222,8 +225,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Recovery normally truncates the unused end of a segment whose fsync failed. Here the records end in the file's
-     * last page, so the file keeps its full size, and the size does not reveal the failure.
+     * Only files of the full segment size are reused. That rule usually excludes a segment whose fsync failed, because
+     * recovery truncates the segment's unused end. Here the records end in the file's last page, so the file keeps its
+     * full size. The file must still not be reused.
      */
     @Test
     void a_segment_whose_fsync_failed_in_its_last_page_is_not_reused() throws Exception {
@@ -302,8 +306,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * If bytes resemble a batch header, recovery computes their CRC. The length field of this false header determines
-     * how many bytes recovery must read for the CRC. Many such headers could therefore make a start very slow.
+     * Old client data in a reused file can resemble a batch header. To reject such a false header, recovery computes a
+     * CRC over as many bytes as the header's length field specifies. Many false headers could therefore make a start
+     * very slow.
      */
     @Tag("long")
     @ParameterizedTest
@@ -346,7 +351,7 @@ class SegmentReuseTest extends SmallSegments {
         assertThat(disk.bytesRead).isLessThan(20L * segmentBytes);
     }
 
-    /** A trimmed segment is renamed for reuse. */
+    /** To turn a trimmed segment into a spare, the storage renames its file. A power loss must not undo the rename. */
     @Test
     void a_trimmed_segment_becomes_a_spare_only_after_the_rename_is_durable() throws Exception {
         write(1, 9);

@@ -28,7 +28,7 @@ record Target(Operator operator, boolean isHosts, @Nullable String group) {
         return (isHosts ? "host " : "member ") + id(member);
     }
 
-    /** {@return the words that follow "the leader" or "a snapshot" in a message; empty for nodes} */
+    /** {@return a phrase that names the group in a message, such as " of the catalog"; empty for standalone nodes} */
     String ofGroup() {
         return !isHosts ? "" : group == null ? " of the catalog" : " of group " + PeerText.quoted(group);
     }

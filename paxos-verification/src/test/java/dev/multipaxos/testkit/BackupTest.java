@@ -350,8 +350,9 @@ class BackupTest {
     }
 
     /**
-     * Models a lagging member that has received a snapshot. The snapshot is still <i>unverified</i> (never restored)
-     * when all other members are lost. The member's journal holds older votes for the same slots.
+     * Models a lagging member that receives a snapshot. Before the member has restored the snapshot, all other members
+     * are lost. The survivor thus has an <i>unverified</i> (never restored) snapshot, and its journal holds older votes
+     * for slots that the snapshot covers.
      */
     @Test
     void a_recovery_prefers_the_unverified_snapshot_of_a_survivor_to_its_votes() throws Exception {

@@ -9,8 +9,9 @@ import java.nio.charset.StandardCharsets;
 final class FieldReader {
 
     /**
-     * Signals malformed input. {@link KvCodec} and the state machine put the reason after a phrase that names the
-     * input, such as "the command cannot be read: ". In a reason, "it" therefore means the input.
+     * Signals malformed input, and carries the reason. The reason is written as the second half of an error message,
+     * and calls the input "it". For example: "the command cannot be read: it ends after 3 bytes, in the middle of a
+     * field".
      */
     static final class MalformedException extends RuntimeException {
         private static final long serialVersionUID = 1;

@@ -174,10 +174,11 @@ final class GroupReconciler {
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
-        // After a restore from a backup, the catalog assigns replicas to this host before the host has registered its
-        // storage id (the random id of its data directory) in the catalog. These replicas must not open until the host
-        // has registered. Suppose that the host votes and is then restored a second time, which erases its promises and
-        // gives it a new storage id. The catalog can refuse that host only if it knows the first storage id.
+        // After a restore from a backup, the catalog assigns replicas to this host, but does not know the host's
+        // storage id (the random id of its data directory) yet. These replicas must not open until the host has
+        // registered that id. Otherwise the host could vote, be restored a second time, and vote again without
+        // remembering its promises. Once the id is registered, the catalog refuses a host that was restored again,
+        // because each restore creates a new storage id.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
@@ -258,8 +259,8 @@ final class GroupReconciler {
     }
 
     /**
-     * A replica's store is deleted only after the replica's part of the journal has been deleted, so that a restart
-     * never opens a half-deleted store.
+     * Deletes the stores (state machine databases) of replicas that are no longer on this host. Each replica's part of
+     * the journal is deleted before its store, so that a restart never opens a half-deleted store.
      */
     private void deleteOrphanedStores(Set<Integer> open) {
         Set<Integer> live = liveStores();

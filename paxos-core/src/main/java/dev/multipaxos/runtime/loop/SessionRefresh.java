@@ -40,10 +40,12 @@ public final class SessionRefresh {
     }
 
     /**
-     * Begins a renewal by requesting the list of sessions, unless a renewal is in progress. When the renewal ends,
-     * {@link LogClock} steps forward, but by less than half the session timeout, counted from the log time of this
-     * request. If that log time is stale (far behind the leader's clock), the step gains little. In that case, this
-     * method does not begin a renewal, and instead requests a batch that brings log time up to date.
+     * Begins a renewal by requesting the list of sessions, unless a renewal is in progress.
+     *
+     * <p>When the renewal ends, {@link LogClock} may advance to a limit: the log time of this request, plus a little
+     * less than half the session timeout. If log time is stale (far behind the leader's clock), that limit would allow
+     * only a small step, or none. In that case, this method does not begin a renewal, and instead requests a batch that
+     * brings log time up to date.
      *
      * @param sinceMillis the earliest log time that is not stale
      */
@@ -116,12 +118,13 @@ public final class SessionRefresh {
     }
 
     /**
-     * Ends the renewal once all its batches are chosen. It must not end earlier, because another leader could replace
-     * these batches with no-ops while a later batch that relies on the renewal is chosen.
+     * Ends the renewal once all its batches are chosen. Until then, a new leader could replace these batches with
+     * no-ops. If this leader had already proposed a batch with a much later timestamp, that batch could still be
+     * chosen, and would expire the sessions that were not renewed.
      *
      * @param chosenUpTo the slot up to which all slots are chosen
-     * @return a lower bound on the log time at which any open session was last used; {@link #NONE} if no renewal has
-     *     ended
+     * @return the log time at which the renewal began. Every open session has been used or renewed since then. Returns
+     *     {@link #NONE} if this call did not end a renewal
      */
     long finish(long chosenUpTo) {
         if (lastSlot == 0 || chosenUpTo < lastSlot) {

@@ -51,8 +51,9 @@ public record DiscoveryService(
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // Only members may get an id, but a caller without a name cannot be checked, so it is accepted too. A caller
-        // has no name if there is no authorizer, or if the caller has connected without TLS.
+        // A caller with a client's certificate must not get a node id. The caller's name shows whether its certificate
+        // is for a member or for a client. The name is empty if there is no authorizer, or if the caller has connected
+        // without TLS. Such a caller cannot be checked, and is accepted.
         String problem = caller.name().isEmpty() || Permission.isMember(caller)
                 ? proposer.problem()
                 : "the certificate of " + caller.name() + " identifies a client, not a member";

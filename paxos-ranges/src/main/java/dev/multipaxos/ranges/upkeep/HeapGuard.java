@@ -20,10 +20,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stops the ranges on a host from growing once they together reach the host's heap limit for range data. A follower
- * cannot refuse a command on its own, because all replicas must reach the same result. The guard therefore proposes a
- * command, the <i>claim</i>, to each range that grows. The claim makes all replicas of the range discard its
- * <i>history</i>: the old values of keys that have since been overwritten. If that frees too little memory, the claim
- * also makes the replicas refuse new data. The claim expires unless it is renewed. Thread-safe.
+ * cannot refuse a command on its own, because all replicas must reach the same result, so the guard acts through each
+ * range's log. If a range grows while the host is over its limit, the guard proposes a command to that range. This
+ * command, the <i>claim</i>, makes all replicas of the range discard its <i>history</i>: the old values of keys that
+ * have since been overwritten. If that frees too little memory, the claim also makes the replicas refuse new data. The
+ * claim expires unless it is renewed. Thread-safe.
  */
 public final class HeapGuard {
 
@@ -89,9 +90,9 @@ public final class HeapGuard {
     }
 
     /**
-     * Proposes the claim to a range. That is possible only if all hosts support format 2 of the requests. A host that
-     * leads no range may not know yet whether all hosts support that format. In that case, it first asks the directory
-     * (the group that maps keys to ranges).
+     * Proposes the claim to a range, unless some host is too old to read claims. Claims were added in version 2 of the
+     * request format. A host that leads no range may not know yet whether all hosts support that version. In that case,
+     * it first asks the directory (the group that maps keys to ranges).
      */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()

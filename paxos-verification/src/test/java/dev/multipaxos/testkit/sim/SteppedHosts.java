@@ -143,7 +143,7 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
         });
     }
 
-    /** Makes a call in the same way as a {@code PaxosGroup}. */
+    /** Makes a call on a group. If the group is not open on the host yet, the call waits for it to open. */
     private static CompletableFuture<Long> call(
             SteppedHost at,
             String name,

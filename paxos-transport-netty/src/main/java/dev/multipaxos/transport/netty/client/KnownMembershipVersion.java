@@ -37,11 +37,11 @@ public final class KnownMembershipVersion {
     }
 
     /**
-     * Records a new connection to a member.
+     * Records a new connection to a member. The member normally reports its membership version next (see {@link
+     * #onDescription}). A member whose library does not support membership changes is instead assumed to have version
+     * 0, which is outdated if another member has reported a change.
      *
-     * @param knowsChanges whether the member's library supports membership changes. If it does, the member will report
-     *     its membership version to {@link #onDescription}. If it does not, the member counts as behind if another
-     *     member has already reported a membership change
+     * @param knowsChanges whether the member's library supports membership changes
      */
     public void connected(boolean knowsChanges) {
         behind = !knowsChanges && latest.version > 0;
