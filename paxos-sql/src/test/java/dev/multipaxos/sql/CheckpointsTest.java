@@ -39,8 +39,9 @@ class CheckpointsTest {
         }
     }
 
+    /** SQLite commits slot 3 just after the checkpoint has fsynced the WAL, so that slot is not yet durable. */
     @Test
-    void a_slot_that_commits_after_the_fsync_is_not_yet_durable(@TempDir Path directory) throws IOException {
+    void a_checkpoint_reports_only_the_fsynced_slots_as_durable(@TempDir Path directory) throws IOException {
         List<LocalMember> running = new ArrayList<>();
         CrashPoints another = moment -> {
             if (moment.equals("the log is forced") && !running.isEmpty()) {

@@ -81,8 +81,8 @@ class NodeMeterTest {
     }
 
     /**
-     * A command or read is reported as answered only to the meter of the node on which it was made. Executions and
-     * fsyncs happen on every node, so the meters of the other nodes see those too.
+     * When a command or read completes, only the node that the caller used notifies its meter. In contrast, every node
+     * executes slots and calls fsync, so every node's meter sees those events.
      */
     @Test
     void a_meter_sees_only_the_requests_made_on_its_own_node() {
@@ -213,7 +213,7 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_receives_listener_events_before_the_listener() {
+    void a_stopping_node_notifies_its_meter_first_and_then_its_listener() {
         List<String> events = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
         Cluster cluster = new Cluster(1);

@@ -64,7 +64,8 @@ public final class PendingReads {
      * @param lease provides the lease state and the time
      * @param retryNanos how long to wait for a response
      * @param pauseNanos how long to wait after a refusal
-     * @param firstToken the number at which request numbering starts; numbers from an earlier run must not be reused
+     * @param firstToken the starting value for the tokens that identify read index requests. It must exceed the tokens
+     *     that this node used before a restart, so that a late response cannot match a new request.
      */
     public PendingReads(
             Outbox outbox, Applier apply, LeaseClock lease, long retryNanos, long pauseNanos, long firstToken) {
@@ -172,10 +173,10 @@ public final class PendingReads {
     }
 
     /**
-     * Serves reads under the leader's lease, without contacting other members. Each read must see every command that
-     * was acknowledged before the read arrived. This method runs after the reads have arrived. If this node holds the
-     * lease now, it knows that all those commands are chosen, so the end of its chosen prefix serves as the read index.
-     * Without a lease, the reads are handled like linearizable reads.
+     * Serves reads under the leader's lease, without contacting other members. While this node holds the lease, its
+     * chosen prefix contains every command that has been acknowledged so far. That includes all commands that were
+     * acknowledged before the reads arrived, so the end of the prefix serves as the read index. Without a lease, the
+     * reads are handled like linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());

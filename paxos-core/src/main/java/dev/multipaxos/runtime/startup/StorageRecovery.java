@@ -221,7 +221,7 @@ public final class StorageRecovery {
                 throw new StorageRefused(
                         StorageRefused.Reason.OLD_COPY,
                         requirement.refusal() + " (started with " + storage
-                                + "). If this node was refused by a clone of the cluster, started from copied"
+                                + "). If this node was refused by a clone of the cluster that runs on copied"
                                 + " disks, stop the clone, and start this node once with forgetRefusal(true)");
             }
         } catch (WireException e) {
@@ -279,9 +279,10 @@ public final class StorageRecovery {
     }
 
     /**
-     * Imports the data that the state machine's store held before the cluster existed. The data is recorded as if it
-     * were a snapshot of slot 1, so no journal has a value for that slot. This forces every other node to fetch a
-     * snapshot. A node that built its state from the log alone would lack the imported data.
+     * Imports the data that the state machine's store held before the cluster existed. The log does not contain this
+     * data, so other nodes must not build their state from the log alone. This method therefore records the data as if
+     * it were a snapshot of slot 1. No journal then has a value for that slot, so every other node has to fetch a
+     * snapshot, which includes the data.
      */
     private void recordImport(JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.installed() == 0) {
@@ -336,9 +337,10 @@ public final class StorageRecovery {
      * Replaces the bootstrap configuration of a node that has never voted (see decision 32 in {@code docs/decisions}).
      * This also changes the cluster id, which is derived from the configuration.
      *
-     * <p>The journal holds the storage ids of the peers, which identify their data directories. This method keeps those
-     * ids and labels them with the old cluster id, because the operator may later go back to the old configuration. The
-     * node must then still reject a peer that returns with a different data directory.
+     * <p>The journal holds the storage ids of the peers, which identify their data directories. The operator may later
+     * go back to the old configuration, and the node must then still reject a peer that returns with a different data
+     * directory. This method therefore does not discard the storage ids. It marks them as belonging to the old cluster
+     * id.
      */
     private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
@@ -397,9 +399,10 @@ public final class StorageRecovery {
      * chosen. Up to that slot, the journal may hold this node's votes for values that were not chosen. The record makes
      * later replays discard those votes, instead of treating them as the chosen values.
      *
-     * <p>The state can be ahead of the journal in two cases. A snapshot from another member may have become durable
-     * before the record of its installation did. Or the state machine's own store may hold the effect of a chosen value
-     * while the journal still holds this node's vote for another value.
+     * <p>The state can be ahead of the journal in two cases. In the first case, the node saved a snapshot from another
+     * member, but stopped before the {@code Installed} record for that snapshot was durable. In the second case, the
+     * state machine's own store holds the effect of a chosen value, but the journal still holds this node's vote for
+     * another value.
      */
     private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.vouchesFor(slot)

@@ -78,7 +78,7 @@ class PendingProposalsTest {
      * table is full, each new session evicts an existing one.
      */
     @Test
-    void requests_to_open_a_session_on_a_slow_leader_back_off() {
+    void opening_a_session_is_retried_with_backoff_if_the_leader_is_slow() {
         assertThat(requestBudget.enter(1, 1)).isTrue();
         proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
 

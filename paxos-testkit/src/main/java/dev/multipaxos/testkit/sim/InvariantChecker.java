@@ -22,9 +22,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The invariant checker for standalone nodes, which has a global view of the cluster. It uses only the events reported
- * to it: durable records, messages, proposals and executions. The rules of the protocol itself are in {@link
- * ConsensusChecker}.
+ * Checks the invariants of a simulated cluster in which each node runs one consensus group. The checker sees all nodes
+ * at once, but only through the events reported to it: durable records, messages, proposals and executions. The rules
+ * of the protocol itself are in {@link ConsensusChecker}.
  */
 final class InvariantChecker {
 
