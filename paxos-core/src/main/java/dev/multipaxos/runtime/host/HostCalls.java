@@ -372,8 +372,29 @@ public final class HostCalls {
                 .thenCompose(waited -> waited && isPlacedHere(type, name)
                         ? CompletableFuture.completedFuture(true)
                         : current(left(deadlineNanos)).thenCompose(ignored -> decided.get()))
+                .thenCompose(ignored -> callAfterWait(type, name, deadlineNanos, decided, call)));
+    }
+
+    /**
+     * Makes the call on a callback thread. The catalog may assign a replica to this host before that thread runs. The
+     * call then waits again, until that replica is open.
+     */
+    private <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> callAfterWait(
+            GroupType<S, C, R> type,
+            String name,
+            long deadlineNanos,
+            Supplier<CompletableFuture<Boolean>> wait,
+            BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
+        return CompletableFuture.completedFuture(name)
                 .thenComposeAsync(
-                        ignored -> call.apply(open(type, name), left(deadlineNanos)), host.callbacks()::execute));
+                        ignored -> {
+                            HostedGroup.Open<S, C, R> open = open(type, name, deadlineNanos);
+                            return open != null
+                                    ? call.apply(open, left(deadlineNanos))
+                                    : wait.get()
+                                            .thenCompose(over -> callAfterWait(type, name, deadlineNanos, wait, call));
+                        },
+                        host.callbacks()::execute);
     }
 
     private Duration left(long deadlineNanos) {
@@ -404,7 +425,9 @@ public final class HostCalls {
                 && !host.settings().isWitness();
     }
 
-    private <S extends StateMachine<C, R>, C, R> HostedGroup.Open<S, C, R> open(GroupType<S, C, R> type, String name) {
+    /** {@return the running group, or null if it may still open on this host before the deadline} */
+    private <S extends StateMachine<C, R>, C, R> HostedGroup.@Nullable Open<S, C, R> open(
+            GroupType<S, C, R> type, String name, long deadlineNanos) {
         HostedGroup<S, C, R> group = find(type, name);
         HostedGroup.Open<S, C, R> open = group == null ? null : group.running();
         Throwable failure = group == null ? null : group.failure();
@@ -417,17 +440,21 @@ public final class HostCalls {
                             + "; nothing was executed for this call",
                     failure,
                     false);
-        } else if (isPlacedHere(type, name)) {
+        }
+        boolean isPlacedHere = isPlacedHere(type, name);
+        if (!isPlacedHere && !isJoining()) {
+            throw notHere(type, name);
+        } else if (deadlineNanos - host.time().nanoTime() > 0) {
+            return null;
+        } else if (isPlacedHere) {
             throw new PaxosException.Unavailable(
                     "the deadline passed before group \"" + name + "\" was open on host " + host.self()
                             + (group != null && group.awaitsData()
                                     ? "; it waits for the data of a restore. If that restore was interrupted, run it again"
                                     : "; a group that is new on this host waits for a majority of all hosts"));
         }
-        throw isJoining()
-                ? new PaxosException.Unavailable("the deadline passed while host " + host.self()
-                        + " was joining its cluster; it has no replica of group \"" + name + "\" yet")
-                : notHere(type, name);
+        throw new PaxosException.Unavailable("the deadline passed while host " + host.self()
+                + " was joining its cluster; it has no replica of group \"" + name + "\" yet");
     }
 
     /** {@return whether this host might still get the groups of a host that it replaces} */

@@ -371,6 +371,10 @@ public final class HostRuntime {
         return parts.storage();
     }
 
+    public Callbacks callbacks() {
+        return parts.callbacks();
+    }
+
     public List<WorkerPool> crews() {
         return parts.workerPools().all();
     }
