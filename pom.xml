@@ -30,26 +30,27 @@
     <url>https://multipaxos.invalid/multipaxos.git</url>
   </scm>
 
+  <!-- Modules that are ready start in this order. The slow ones come early, so that both threads stay busy to the end. -->
   <modules>
     <module>paxos-bom</module>
     <module>paxos-core</module>
     <module>paxos-storage</module>
     <module>paxos-transport-netty</module>
-    <module>paxos-ranges</module>
     <module>paxos-testkit</module>
+    <module>paxos-ranges</module>
     <module>test-fixtures</module>
-    <module>paxos-verification</module>
+    <module>paxos-sql</module>
+    <module>paxos-live</module>
     <module>integrations/paxos-micrometer</module>
+    <module>paxos-verification</module>
+    <module>examples</module>
+    <module>paxos-tools</module>
     <module>integrations/paxos-rocksdb</module>
     <module>paxos-locks</module>
-    <module>paxos-live</module>
-    <module>paxos-tools</module>
-    <module>paxos-sql</module>
     <module>integrations/paxos-codecs</module>
     <module>integrations/paxos-settings</module>
     <module>integrations/paxos-shaded</module>
     <module>integrations/paxos-spring-boot-starter</module>
-    <module>examples</module>
     <module>examples/getting-started</module>
     <module>examples/ledger</module>
     <module>examples/metadata</module>
@@ -72,12 +73,20 @@
     <!-- The long tests, mostly seeded or exhaustive searches. Some use sockets, so leak detection stays on. -->
     <searches>
       ChangingMembersTest, HostileBytesTest, LongOutageTest, PermanentLinkFailuresTest, RandomSchedulesTest,
-      CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest,
+      CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest, SnapshotRotTest,
       BrokenLedgersTest,
       DifferingCopiesTest, DiskFaultsTest, ExplorerTest, FullDiskDayTest, HostSimulationTest, HostedRangesTest,
       HostPlacementSearchTest, ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
     </searches>
-    <test.excludes>**/*$*, PlantedBugsTest, DeterminismTest, ExitTest, ${searches}</test.excludes>
+    <!-- Other tests that only the profile "all" runs. They start processes, try many inputs, or encrypt much data. -->
+    <test.slow>
+      FoundingSchedulesTest, StorageBoundariesTest,
+      PlantedAnomaliesTest, RandomHistoriesTest, **/testkit/ledger/LedgerTest.java,
+      DeterminismTest, ExitTest, FaultyNetworkTest, ForeignStateTest, FullHeapTest, RangeReplicasTest, TlsTransportContractTest,
+      DifferentialTest, RandomValuesTest, SimulatedSqlTest,
+      RocksRangesTest, HostDrillIT
+    </test.slow>
+    <test.excludes>**/*$*, PlantedBugsTest, ${searches}, ${test.slow}</test.excludes>
     <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->
     <test.leaks>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</test.leaks>
     <!-- Huge pages save page faults, which are expensive in virtual machines. Only Linux has this option. -->
@@ -518,10 +527,10 @@
             <includes>
               <include>src/*/java/**/*.java</include>
             </includes>
+            <!-- This step also sorts the imports and removes the unused ones. -->
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
             </palantirJavaFormat>
-            <removeUnusedImports/>
           </java>
         </configuration>
         <executions>

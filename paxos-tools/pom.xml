@@ -150,11 +150,14 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Tests the archive. -->
+        <!-- Tests the archive, and runs the recovery drill with the profile "all". -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <excludes>
+            <exclude>${test.excludes}</exclude>
+          </excludes>
         </configuration>
         <executions>
           <execution>

@@ -33,7 +33,7 @@ class HelloCounterIT {
     private static List<Long> run(Path directory, String name) {
         List<ServerProcess> nodes = IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> new ServerProcess(
-                        List.of("-Xmx128m"),
+                        List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"),
                         List.of(HelloCounter.class.getName(), Integer.toString(id)),
                         directory,
                         directory.resolve(name + "-" + id + ".log")))

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the documentation's links resolve and that its Java snippets occur in compiled sources. */
@@ -89,19 +90,25 @@ class PagesTest {
                 continue;
             }
             for (Block block : page.blocks()) {
-                if (block.language().equals("java")
-                        && sources.stream().noneMatch(source -> holds(source, block.text()))) {
-                    unknown.add(page.at(block.number()));
+                if (block.language().equals("java")) {
+                    List<String> pieces = pieces(block.text());
+                    if (sources.stream().noneMatch(source -> holds(source, pieces))) {
+                        unknown.add(page.at(block.number()));
+                    }
                 }
             }
         }
         assertThat(unknown).isEmpty();
     }
 
-    private static boolean holds(String source, String block) {
+    /** {@return the parts of a code block between the lines that mark omitted code} */
+    private static List<String> pieces(String block) {
+        return Stream.of(block.split("(?m)^ *// …$", -1)).map(PagesTest::flat).toList();
+    }
+
+    private static boolean holds(String source, List<String> pieces) {
         int from = 0;
-        for (String part : block.split("(?m)^ *// …$", -1)) {
-            String piece = flat(part);
+        for (String piece : pieces) {
             int at = source.indexOf(piece, from);
             if (at < 0) {
                 return false;
