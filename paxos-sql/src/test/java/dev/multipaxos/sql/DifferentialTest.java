@@ -131,6 +131,7 @@ class DifferentialTest {
                 divergences.add(what);
             }
         };
+        // The small ring keeps a lagging member from catching up from memory.
         member.idleLockTimeout(Duration.ofMillis(500)) // A caller may hold the lock when its member fails.
                 .node(node -> node.listener(listener)
                         .limits(Limits.defaults().withAlpha(2).withRing(4)) // Few slots stay cached.

@@ -55,7 +55,7 @@ final class Routes {
 
     /**
      * Normally the directory's leader responds without contacting a quorum, so that a new client can look up keys even
-     * if no quorum is available. A lookup is linearizable only after a route has proved stale.
+     * if no quorum is available. Only the first lookup after a route has proved stale is linearizable.
      */
     private CompletableFuture<Void> lookUp(ByteString key) {
         return caller.read(
