@@ -135,8 +135,8 @@ public final class JournalRecovery {
 
     /**
      * Checks that a segment's file is not too short. A short file is caused by corruption, not by a torn write: the
-     * file's size was durable before the manifest listed the file, and the storage only ever cuts off the unused end of
-     * a file.
+     * file's size was durable before the manifest listed the file, and the storage never truncates a file before the
+     * offset at which the journal continues in the next segment.
      */
     private void checkSize(Segment segment, long size, long least) throws IOException {
         if (size < least) {
