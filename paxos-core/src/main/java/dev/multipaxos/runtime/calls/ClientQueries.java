@@ -352,7 +352,8 @@ final class ClientQueries {
         }
 
         /**
-         * Registers the query to run again after a change. Called when the client already has the current result.
+         * Registers the query to run again after a change. Called when the client already has the current result, or
+         * might have it because the query is still being evaluated.
          */
         private void wait(Bytes asked) {
             if (!waits) {

@@ -49,8 +49,8 @@ final class LogTail {
 
     /**
      * Removes and returns the latest record of each slot from {@code slotFrom} to {@code slotTo}. Stops early at a
-     * missing slot, or if the next record would take the total above {@code maxBytes}. Also discards the records of all
-     * earlier slots.
+     * missing slot, or if a record after the first would take the total above {@code maxBytes}. Also discards the
+     * records of all earlier slots.
      *
      * @return the records of the first slots of the range; empty if the journal must be read instead
      */
