@@ -318,8 +318,9 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Queues a frame for a node. A short frame may overtake a long frame; otherwise frames arrive in the order in which
-     * they were sent.
+     * Queues a frame for a node. A transport may send long frames on a separate connection, so that they do not delay
+     * heartbeats and votes. A short frame may therefore overtake a long frame, and long frames may overtake each other
+     * while that connection opens or closes. Otherwise frames arrive in the order in which they were sent.
      *
      * @param node the id of the node
      * @param head the first part of the frame

@@ -74,7 +74,7 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
 
     /**
      * Writes backups of slots 10 and 20, and the log from slot 11 to 30. The directory records that the log is complete
-     * up to log time 60 s.
+     * up to the time 60 s after the epoch.
      */
     void all() throws IOException {
         backup(10);

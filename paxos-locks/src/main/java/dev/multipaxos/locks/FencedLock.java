@@ -132,7 +132,7 @@ public final class FencedLock implements AutoCloseable {
 
     /**
      * Reports that the lock is lost. No release is sent to the cluster, so that the next caller gets the lock only
-     * after the session timeout. The application needs that time to stop its work.
+     * after the rest of the session timeout. The application needs that time to stop its work.
      */
     private void lose(String reason) {
         if (end()) {
