@@ -28,8 +28,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     static final int BLIND_SEARCHES = 8;
     /**
      * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
-     * for 30 s after the transfer. The clock that measures those 30 s runs fifty times as fast as simulated time, so
-     * they last 0.6 s.
+     * for 30 s after the transfer. The clock that measures those 30 s runs at least fifty times as fast as simulated
+     * time, so they last about 0.6 s at most.
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
