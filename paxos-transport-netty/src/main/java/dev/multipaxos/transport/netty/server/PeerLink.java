@@ -46,7 +46,10 @@ public final class PeerLink {
      * reasons are logged every time.
      */
     private static final int REASONS_MAX = 16;
-    /** A connection counts as stable if its lifetime reaches the initial backoff multiplied by this factor. */
+    /**
+     * A connection counts as stable if it lasts longer than the initial backoff multiplied by this factor, or longer
+     * than the maximum backoff.
+     */
     private static final int STABLE_FACTOR = 4;
 
     /** The resources that the links of one transport share. */
