@@ -43,8 +43,8 @@ final class BackupMutants {
                 operator(
                                 "ConsistentCut",
                                 "CUT_OF_CHANGING_GROUPS",
-                                "a backup is declared consistent across groups although their logs were still growing"
-                                        + " while it copied them",
+                                "a backup is declared consistent across groups although their logs grew between its"
+                                        + " last two rounds of copying",
                                 "after.equals(before)",
                                 "true")
                         .foundBy("operator.ConsistentCutTest"
