@@ -683,7 +683,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the searches, the planted bugs, the tests that start processes, the JDBC frameworks, and the run with the oldest libraries. -->
+      <!-- Adds the searches, the other slow tests, the planted bugs, the JDBC frameworks, and the run with the oldest libraries. -->
       <id>all</id>
       <modules>
         <module>integrations/sql-clients</module>

@@ -366,35 +366,36 @@ public final class HostCalls {
         // A lagging local catalog may still list an earlier group of this name. So bring the catalog up to date before
         // concluding that the group does not run here.
         Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
-        return admitAndRun(() -> (isPlacedHere(type, name)
-                        ? decided.get().thenApply(ignored -> true)
-                        : CompletableFuture.completedFuture(false))
-                .thenCompose(waited -> waited && isPlacedHere(type, name)
-                        ? CompletableFuture.completedFuture(true)
-                        : current(left(deadlineNanos)).thenCompose(ignored -> decided.get()))
-                .thenCompose(ignored -> callAfterWait(type, name, deadlineNanos, decided, call)));
+        return admitAndRun(() -> {
+            CompletableFuture<Boolean> firstWait = (isPlacedHere(type, name)
+                            ? decided.get().thenApply(ignored -> true)
+                            : CompletableFuture.completedFuture(false))
+                    .thenCompose(waited -> waited && isPlacedHere(type, name)
+                            ? CompletableFuture.completedFuture(true)
+                            : current(left(deadlineNanos)).thenCompose(ignored -> decided.get()));
+            return callAfter(firstWait, decided, type, name, deadlineNanos, call);
+        });
     }
 
     /**
-     * Makes the call on a callback thread. The catalog may assign a replica to this host before that thread runs. The
-     * call then waits again, until that replica is open.
+     * Makes the call on a callback thread once a wait has ended. The catalog may assign a replica to this host before
+     * that thread runs. The call then waits again, until that replica is open.
      */
-    private <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> callAfterWait(
+    private <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> callAfter(
+            CompletableFuture<Boolean> wait,
+            Supplier<CompletableFuture<Boolean>> nextWait,
             GroupType<S, C, R> type,
             String name,
             long deadlineNanos,
-            Supplier<CompletableFuture<Boolean>> wait,
             BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
-        return CompletableFuture.completedFuture(name)
-                .thenComposeAsync(
-                        ignored -> {
-                            HostedGroup.Open<S, C, R> open = open(type, name, deadlineNanos);
-                            return open != null
-                                    ? call.apply(open, left(deadlineNanos))
-                                    : wait.get()
-                                            .thenCompose(over -> callAfterWait(type, name, deadlineNanos, wait, call));
-                        },
-                        host.callbacks()::execute);
+        return wait.thenComposeAsync(
+                ignored -> {
+                    HostedGroup.Open<S, C, R> open = open(type, name, deadlineNanos);
+                    return open != null
+                            ? call.apply(open, left(deadlineNanos))
+                            : callAfter(nextWait.get(), nextWait, type, name, deadlineNanos, call);
+                },
+                host.callbacks()::execute);
     }
 
     private Duration left(long deadlineNanos) {

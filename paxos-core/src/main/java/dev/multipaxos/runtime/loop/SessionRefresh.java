@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Renews every open session, so that the leader can move log time forward in a large step without expiring any of them.
- * Log time is the time given by the batches' timestamps, and the leader needs such steps when log time lags behind the
+ * Log time comes from the timestamps of the batches. The leader needs a large step when log time lags far behind the
  * wall clock. A renewal requests the list of sessions and then proposes one keep-alive for each. A session that is
  * missing from the list needs no keep-alive, because it was opened after the list was requested. Owned by the event
  * loop.

@@ -109,7 +109,7 @@ final class SimulatedNode extends SimulatedProcess {
 
     /**
      * {@return whether the event loop always fsyncs the journal itself} In a run that allows fsyncs on the event loop,
-     * the result is true for the nodes with even ids. The other nodes decide anew for each fsync.
+     * the result is true for the nodes with even ids. The other nodes decide separately for each fsync.
      */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;

@@ -42,7 +42,9 @@ class HostCallDuringMoveTest {
                         (open, left) -> CompletableFuture.completedFuture("served"));
         world.pass(world.elections(1));
         CompletableFuture<Integer> move = source.calls().move("a", source.id, target.id);
+        // Advance in steps shorter than a tick, to stop after the assignment and before the replica opens.
         while (requireNonNull(target.runtime().catalog().group("a")).on(target.id) == null) {
+            assertThat(move).isNotDone();
             world.pass(Duration.ofNanos(10_000));
         }
         assertThat(target.open("a")).isNull();
