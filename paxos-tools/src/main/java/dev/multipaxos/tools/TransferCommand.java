@@ -111,9 +111,11 @@ final class TransferCommand implements Callable<Integer> {
             output.progress(
                     "the groups keep their leaders: use --group for one group, or --from for all groups of a host");
         }
-        if (target.isHosts() && member != 0 && target.id(leader) != member) {
+        if (member != 0 && target.id(leader) != member) {
+            String kind = target.isHosts() ? "host" : "member";
             throw new CommandFailed(
-                    CommandFailed.FAILED, "another host took over instead of host " + member + "; try again");
+                    CommandFailed.FAILED,
+                    "another " + kind + " took over instead of " + kind + " " + member + "; try again");
         }
         return 0;
     }
