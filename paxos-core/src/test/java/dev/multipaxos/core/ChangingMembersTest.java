@@ -309,8 +309,8 @@ class ChangingMembersTest {
             }
             Cluster.check(
                     said.members().isPhase2Quorum(holding),
-                    "the change of slot " + settled + " is settled, but too few of " + said.members() + " hold slot "
-                            + last);
+                    () -> "the change of slot " + settled + " is settled, but too few of " + said.members()
+                            + " hold slot " + last);
         }
 
         /**
@@ -334,7 +334,7 @@ class ChangingMembersTest {
             }
             Cluster.check(
                     !electing.isPhase1Quorum(free),
-                    "node " + leader.id + " relies on a lease until " + until + ", but enough of " + electing
+                    () -> "node " + leader.id + " relies on a lease until " + until + ", but enough of " + electing
                             + " could elect another leader before then");
         }
 
@@ -343,15 +343,15 @@ class ChangingMembersTest {
             for (Cluster.Node node : cluster.nodes()) {
                 node.readyReads.forEach((token, slot) -> Cluster.check(
                         slot >= acknowledgedBefore.getOrDefault(token, 0L),
-                        "read " + token + " may run after slot " + slot + ", but slot " + acknowledgedBefore.get(token)
-                                + " was acknowledged before it"));
+                        () -> "read " + token + " may run after slot " + slot + ", but slot "
+                                + acknowledgedBefore.get(token) + " was acknowledged before it"));
                 node.readyReads.clear();
                 node.refusedReads.clear();
                 Cluster.check(
                         !node.isUp()
                                 || node.replica().leaseUntil() <= now
                                 || node.replica().chosenUpTo() >= acknowledged,
-                        "node " + node.id + " may serve lease reads, but has not learned acknowledged slot "
+                        () -> "node " + node.id + " may serve lease reads, but has not learned acknowledged slot "
                                 + acknowledged);
                 if (node.isUp() && node.replica().leaseUntil() > now) {
                     checkLease(node);

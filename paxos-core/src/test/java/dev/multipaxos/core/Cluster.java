@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,10 +150,12 @@ final class Cluster {
                 if (record instanceof Record.Promised promise) {
                     check(
                             !promise.ballot().isBelow(durablePromise),
-                            "the promised ballot of node " + id + " decreased: " + promise);
+                            () -> "the promised ballot of node " + id + " decreased: " + promise);
                     durablePromise = promise.ballot();
                 } else if (record instanceof Record.Accepted vote) {
-                    check(!vote.ballot().isBelow(durablePromise), "node " + id + " voted below its promise: " + vote);
+                    check(
+                            !vote.ballot().isBelow(durablePromise),
+                            () -> "node " + id + " voted below its promise: " + vote);
                     durablePromise = vote.ballot();
                     votes.computeIfAbsent(vote.slot(), slot -> new TreeMap<>())
                             .merge(vote.ballot(), 1L << id, (one, other) -> one | other);
@@ -186,7 +189,7 @@ final class Cluster {
         public void flush() {}
 
         private void run(long slot, Value value) {
-            check(slot == lastExecuted + 1, "node " + id + " executes slot " + slot + " after " + lastExecuted);
+            check(slot == lastExecuted + 1, () -> "node " + id + " executes slot " + slot + " after " + lastExecuted);
             lastExecuted = slot;
             executed.put(slot, value);
             if (!choices.containsKey(slot)) {
@@ -198,8 +201,10 @@ final class Cluster {
             }
             check(
                     first == null || first.equals(value),
-                    "agreement: slot " + slot + " was executed with " + first + ", node " + id + " has " + value);
-            check(!(value instanceof Value.Batch) || proposed.contains(value), "validity: no node proposed " + value);
+                    () -> "agreement: slot " + slot + " was executed with " + first + ", node " + id + " has " + value);
+            check(
+                    !(value instanceof Value.Batch) || proposed.contains(value),
+                    () -> "validity: no node proposed " + value);
         }
 
         @Override
@@ -340,7 +345,7 @@ final class Cluster {
     void step(int id, Input input) {
         check(
                 ++steps <= stepsMax,
-                "step limit exceeded: the group never became idle or never reached the expected state");
+                () -> "step limit exceeded: the group never became idle or never reached the expected state");
         Driver driver = node(id).driver();
         driver.handle(input);
         driver.endTurn();
@@ -359,7 +364,7 @@ final class Cluster {
                     replica.clearedUpTo() <= node.durableChosenUpTo
                             || !configuration.contains(node.id)
                             || !register(Long.MAX_VALUE).isMember(node.id),
-                    replica + " cleared up to " + replica.clearedUpTo() + ", but node " + node.id + " holds only "
+                    () -> replica + " cleared up to " + replica.clearedUpTo() + ", but node " + node.id + " holds only "
                             + node.durableChosenUpTo);
         }
     }
@@ -505,7 +510,7 @@ final class Cluster {
             tick(id);
             deliverAll(flight -> flight.from() == id || flight.to() == id);
         }
-        check(replica(id).isLeader(), "node " + id + " was not elected");
+        check(replica(id).isLeader(), () -> "node " + id + " was not elected");
     }
 
     /** Checks, at the time when a node sends a message, that the node's durable state justifies the message. */
@@ -519,8 +524,8 @@ final class Cluster {
                             Long.MAX_VALUE - 1,
                             slot -> check(
                                     (votes(slot, accepted.ballot()) & 1L << node.id) != 0,
-                                    "node " + node.id + " reports a vote for slot " + slot + " at " + accepted.ballot()
-                                            + ", but the vote is not on its disk"));
+                                    () -> "node " + node.id + " reports a vote for slot " + slot + " at "
+                                            + accepted.ballot() + ", but the vote is not on its disk"));
         } else if (message instanceof Message.Promise promise) {
             checkPromised(node, promise.ballot());
         } else if (message instanceof Message.Prepare prepare) {
@@ -528,12 +533,12 @@ final class Cluster {
         } else if (message instanceof Message.Holds holds) {
             check(
                     holds.upTo() <= node.durableChosenUpTo,
-                    "node " + node.id + " reports that it holds slots up to " + holds.upTo()
+                    () -> "node " + node.id + " reports that it holds slots up to " + holds.upTo()
                             + ", but its disk holds slots up to " + node.durableChosenUpTo);
             check(
                     node.corruptRecords.isEmpty()
                             || holds.upTo() <= node.replay((slot, value) -> {}).executed(),
-                    "node " + node.id + " reports that it holds slots up to " + holds.upTo()
+                    () -> "node " + node.id + " reports that it holds slots up to " + holds.upTo()
                             + ", but a restart would not recover all of them");
         }
     }
@@ -547,7 +552,8 @@ final class Cluster {
         Value first = proposals.computeIfAbsent(slot, key -> new TreeMap<>()).putIfAbsent(ballot, value);
         check(
                 first == null || first.equals(value),
-                "one value per slot and ballot: slot " + slot + " at " + ballot + " is " + first + " and " + value);
+                () -> "one value per slot and ballot: slot " + slot + " at " + ballot + " is " + first + " and "
+                        + value);
     }
 
     /** Checks that an executed value was chosen: a phase-2 quorum must have durably accepted it at one ballot. */
@@ -561,7 +567,7 @@ final class Cluster {
                 proposed.entrySet().stream()
                         .anyMatch(at -> at.getValue().equals(value)
                                 && deciding.isPhase2Quorum(of(deciding, votes(slot, at.getKey())))),
-                "slot " + slot + " is executed with " + value + ", but no phase-2 quorum has it on its disks");
+                () -> "slot " + slot + " is executed with " + value + ", but no phase-2 quorum has it on its disks");
     }
 
     /** Converts a bit set of node ids to a bit set of member indexes in the given configuration. */
@@ -576,12 +582,14 @@ final class Cluster {
     private static void checkPromised(Node node, Ballot ballot) {
         check(
                 !node.durablePromise.isBelow(ballot),
-                "node " + node.id + " sent ballot " + ballot + ", but its durable promise is " + node.durablePromise);
+                () -> "node " + node.id + " sent ballot " + ballot + ", but its durable promise is "
+                        + node.durablePromise);
     }
 
-    static void check(boolean holds, String failureMessage) {
+    /** Builds the message only on failure, because the searches run these checks millions of times. */
+    static void check(boolean holds, Supplier<String> failureMessage) {
         if (!holds) {
-            throw new AssertionError(failureMessage);
+            throw new AssertionError(failureMessage.get());
         }
     }
 }

@@ -337,8 +337,8 @@ class RandomSchedulesTest {
             for (Cluster.Node node : cluster.nodes()) {
                 node.readyReads.forEach((token, slot) -> Cluster.check(
                         slot >= acknowledgedBefore.getOrDefault(token, 0L),
-                        "read " + token + " may run after slot " + slot + ", but slot " + acknowledgedBefore.get(token)
-                                + " was acknowledged before it"));
+                        () -> "read " + token + " may run after slot " + slot + ", but slot "
+                                + acknowledgedBefore.get(token) + " was acknowledged before it"));
                 node.readyReads.clear();
                 node.refusedReads.clear();
             }
