@@ -25,7 +25,7 @@ class ConfigurationIT {
 
     private ServerProcess process(String name, List<String> program) {
         Path directory = cluster.directory();
-        return new ServerProcess(List.of(), program, directory, directory.resolve(name + ".log"));
+        return new ServerProcess(KvCluster.JAVA_OPTIONS, program, directory, directory.resolve(name + ".log"));
     }
 
     @Test

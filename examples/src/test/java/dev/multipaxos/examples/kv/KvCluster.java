@@ -45,18 +45,18 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
-
-    private static final int SERVERS = 3;
-    private static final int CLIENTS = 3;
-    private static final Duration WRITE_DEADLINE = Duration.ofSeconds(60);
-    private static final int OUTPUT_LINES_SHOWN = 150;
-    private static final List<String> JAVA_OPTIONS = List.of(
+    static final List<String> JAVA_OPTIONS = List.of(
             "-Xms64m",
             "-Xmx400m",
             "-XX:+UseSerialGC",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-BytecodeVerificationRemote",
             "-XX:TieredStopAtLevel=1");
+
+    private static final int SERVERS = 3;
+    private static final int CLIENTS = 3;
+    private static final Duration WRITE_DEADLINE = Duration.ofSeconds(60);
+    private static final int OUTPUT_LINES_SHOWN = 150;
 
     private final boolean cuttable;
     private final SortedMap<Integer, String> addresses = new TreeMap<>();

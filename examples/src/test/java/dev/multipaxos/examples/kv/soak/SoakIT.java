@@ -19,6 +19,7 @@ import org.junit.jupiter.api.condition.OS;
 class SoakIT {
     private static final int SECONDS = Integer.getInteger("soak.seconds", 20);
     private static final Duration TIMEOUT = Duration.ofMinutes(20);
+    private static final List<String> JAVA_OPTIONS = List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     @Test
     void no_write_is_lost_or_duplicated_while_three_members_become_five_then_three_then_four() throws IOException {
@@ -27,7 +28,7 @@ class SoakIT {
         List<String> program = List.of(
                 Kv.class.getName(), "soak", "--seconds", Integer.toString(SECONDS), "--dir", directory.toString());
         // The soak test needs a separate process, because it sets its own hosts file for the whole JVM.
-        try (ServerProcess soak = new ServerProcess(List.of("-Xmx512m"), program, directory, output)) {
+        try (ServerProcess soak = new ServerProcess(JAVA_OPTIONS, program, directory, output)) {
             soak.start();
             await("the soak test exits").atMost(TIMEOUT.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
             assertThat(soak.exitCode()).as(soak.output()).isEqualTo(Kv.OK);
