@@ -70,7 +70,7 @@
     <oldest-libraries.phase>none</oldest-libraries.phase>
     <planted-bugs.phase>none</planted-bugs.phase>
     <searches.phase>none</searches.phase>
-    <!-- The long tests, mostly seeded or exhaustive searches. Some use sockets, so leak detection stays on. -->
+    <!-- The long tests, mostly seeded or exhaustive searches. They run at a low priority, so they must not depend on real time. -->
     <searches>
       ChangingMembersTest, HostileBytesTest, LongOutageTest, PermanentLinkFailuresTest, RandomSchedulesTest,
       CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest, SnapshotRotTest,
@@ -82,7 +82,8 @@
     <test.slow>
       FoundingSchedulesTest, StorageBoundariesTest,
       PlantedAnomaliesTest, RandomHistoriesTest, **/testkit/ledger/LedgerTest.java,
-      DeterminismTest, ExitTest, FaultyNetworkTest, ForeignStateTest, FullHeapTest, RangeReplicasTest, TlsTransportContractTest,
+      DeterminismTest, ExitTest, FaultyNetworkTest, ForeignStateTest, FullHeapTest, RangeReplicasTest,
+      RealNodesLeakTest, TlsTransportContractTest,
       DifferentialTest, RandomValuesTest, SimulatedSqlTest,
       RocksRangesTest, HostDrillIT
     </test.slow>
@@ -93,6 +94,10 @@
     <test.heap>-Xmx1g -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.heap>
     <!-- Most tests end before the optimizing compiler pays for its work. -->
     <test.jvm>${test.heap} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.leaks}</test.jvm>
+    <!-- With its default inlining, the optimizing compiler uses much of the CPU time of a test. -->
+    <test.optimized>${test.heap} -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 ${test.leaks}</test.optimized>
+    <!-- Maps Java's thread priorities to nice values. The second option hides a warning that raising a priority needs root. -->
+    <test.priorities>-XX:ThreadPriorityPolicy=1 -XX:-PrintWarnings</test.priorities>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
     <examples.processes>**/HelloCounterIT.java</examples.processes>
@@ -370,8 +375,8 @@
               </goals>
               <configuration>
                 <forkCount>2</forkCount>
-                <!-- With its default inlining, the optimizing compiler uses much of the CPU time of a search. -->
-                <argLine>@{argLine} ${test.heap} -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 ${test.leaks} ${test.reads}</argLine>
+                <!-- The searches run at nice 10, so that tests with real timeouts in other modules get the CPU first. -->
+                <argLine>@{argLine} ${test.optimized} ${test.priorities} -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 ${test.reads}</argLine>
                 <includes>
                   <include>${searches}</include>
                 </includes>

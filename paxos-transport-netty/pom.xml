@@ -15,6 +15,8 @@
 
   <properties>
     <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core</test.reads>
+    <!-- The JDK's cryptography is slow without the optimizing compiler. The thresholds limit that compiler to the hottest code. -->
+    <test.jvm>${test.optimized} -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=10000 -XX:Tier4CompileThreshold=100000</test.jvm>
   </properties>
 
   <dependencies>

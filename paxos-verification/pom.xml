@@ -83,7 +83,7 @@
             <configuration>
               <forkCount>1</forkCount>
               <!-- The other executions verify the bytecode, which this one would verify again for each bug. -->
-              <argLine>@{argLine} ${test.heap} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
+              <argLine>@{argLine} ${test.heap} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.priorities} -XX:JavaPriority1_To_OSPriority=10 -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
               <includes>
                 <include>**/PlantedBugsTest.java</include>
               </includes>

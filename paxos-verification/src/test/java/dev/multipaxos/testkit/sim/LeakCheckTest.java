@@ -24,12 +24,4 @@ class LeakCheckTest {
             assertThat(library.apply(seed)).as("seed %d", seed).isNull();
         }
     }
-
-    @Test
-    void idle_real_nodes_and_clients_have_released_all_resources() {
-        assertThat(new MutantLoader(Map.of())
-                        .test("testkit.QuietService.all_resources_are_released")
-                        .apply(1))
-                .isNull();
-    }
 }

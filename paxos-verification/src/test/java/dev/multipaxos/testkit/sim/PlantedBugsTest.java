@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -39,11 +40,27 @@ class PlantedBugsTest {
 
     private static final Map<String, CompletableFuture<Optional<String>>> FOUND = new HashMap<>();
 
+    /**
+     * Runs the bugs that have their own test first, because some of those tests have real timeouts. The simulations
+     * follow at a low priority, so that the tests of other modules get the CPU first.
+     */
     @BeforeAll
     static void search() {
-        for (Plant bug : caught()) {
-            FOUND.put(bug.name(), CompletableFuture.supplyAsync(() -> found(bug), SEARCHES));
-        }
+        caught().stream().filter(PlantedBugsTest::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
+        caught().stream().filter(bug -> !hasOwnTest(bug)).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
+    }
+
+    private static boolean hasOwnTest(Plant bug) {
+        return bug instanceof Mutant mutant && !mutant.test().isEmpty();
+    }
+
+    @SuppressWarnings("ThreadPriorityCheck") // The priority affects only the duration of the build.
+    private static void submit(Plant bug, int priority) {
+        Supplier<Optional<String>> search = () -> {
+            Thread.currentThread().setPriority(priority);
+            return found(bug);
+        };
+        FOUND.put(bug.name(), CompletableFuture.supplyAsync(search, SEARCHES));
     }
 
     @AfterAll
