@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs three members and clients over TCP, with requests that succeed, fail and time out. {@code LeakCheckTest} runs
- * this class.
+ * Runs three members and clients over TCP, with requests that succeed, fail and time out. {@code RealNodesLeakTest}
+ * runs this class.
  */
 final class QuietService {
 
