@@ -123,6 +123,11 @@ final class Election {
         return leaderTimeoutTicks > 0 ? leader.node() : 0;
     }
 
+    /** Returns the highest ballot with which this node has seen any node lead. */
+    Ballot leaderBallot() {
+        return leader;
+    }
+
     /**
      * Returns T, which is extended during repeated elections. If an overloaded machine is causing the elections, more
      * elections do not help: each one adds load, and a new leader does not make the machine faster. The extension

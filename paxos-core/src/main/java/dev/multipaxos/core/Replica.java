@@ -602,6 +602,16 @@ public final class Replica {
         return election.leader();
     }
 
+    /**
+     * Returns the ballot of the latest known leader, or {@link Ballot#ZERO}. This ballot is higher than {@link
+     * #promised} if this node missed that leader's election and has not voted since.
+     *
+     * @return the leader's ballot
+     */
+    public Ballot leaderBallot() {
+        return election.leaderBallot();
+    }
+
     /** {@return this node's current role} */
     public Role role() {
         return switch (election.phase()) {

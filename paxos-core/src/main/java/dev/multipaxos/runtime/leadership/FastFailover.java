@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Driver;
@@ -42,8 +43,9 @@ public final class FastFailover {
             return;
         }
         LOG.info("node {}: the leader, node {}, no longer accepts connections", replica.self(), node);
-        // A promise to another member shows that an election or a leadership transfer has already begun.
-        boolean hasCandidate = replica.promised().node() != node;
+        // A newer promise to another member shows that an election or a leadership transfer has already begun.
+        Ballot promised = replica.promised();
+        boolean hasCandidate = promised.node() != node && replica.leaderBallot().isBelow(promised);
         driver.handle(new Input.LeaderLost(!hasCandidate && firstCandidate(replica) == replica.self()));
     }
 

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,6 +65,30 @@ class FastFailoverTest {
         cluster.pass(Duration.ofSeconds(1)); // one heartbeat interval, and a quarter of the election timeout
 
         assertThat(replica(first).isLeader()).isTrue();
+    }
+
+    /** A member that was down during an election follows the winner without a promise, until it votes in a slot. */
+    @Test
+    void a_follower_that_missed_the_last_election_campaigns_immediately() throws Exception {
+        int restarted = 1;
+        if (leader != restarted) {
+            CompletableFuture<Integer> transfer = cluster.member(restarted).node.transferLeadership(restarted, LONG);
+            cluster.pass(Duration.ofSeconds(1));
+            assertThat(transfer).isCompletedWithValue(restarted);
+        }
+        cluster.kill(restarted);
+        reportExit(restarted, 3);
+        reportExit(restarted, 2);
+        cluster.restart(restarted, new SteppedCluster.Sum(), 0);
+        cluster.pass(Duration.ofSeconds(10));
+        assertThat(replica(restarted).leader()).isEqualTo(2);
+        assertThat(replica(restarted).promised()).isLessThan(replica(2).ballot());
+
+        cluster.kill(2);
+        reportExit(2, 3);
+        reportExit(2, restarted);
+
+        assertThat(replica(restarted).isLeader()).isTrue();
     }
 
     @Test
