@@ -244,7 +244,7 @@ class SettingsTest {
         Membership three = Membership.of("1=a:1", "2=b:2", "3=c:3");
         assertThat(three.withZones("east=1,2").problems())
                 .containsExactly(
-                        "member 3=c:3 has no zone, but other members do: assign a zone to every member" + " or to none",
+                        "member 3=c:3 has no zone, but other members do: assign a zone to every member or to none",
                         "all members are in zone east: use three or more zones that fail"
                                 + " independently, or no zones");
         assertThat(three.withZones("us east=1", "b=2", "c=3").problems())

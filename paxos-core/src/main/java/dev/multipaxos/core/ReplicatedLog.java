@@ -20,16 +20,17 @@ final class ReplicatedLog {
 
     private final int capacity;
     private final @Nullable Value[] values;
-    // The ballot of this node's vote in each slot, or ZERO if this node did not vote for the slot's current value. The
-    // element of an empty slot has no meaning. It is not reset when the slot is emptied, because the next vote that is
-    // stored there usually has the same ballot.
+    // The ballot of this node's vote in each slot, or ZERO if this node did not vote for the slot's current value. For
+    // an empty slot, this array holds a stale ballot. Not clearing it saves a write, because the next slot at that
+    // array index usually has the same ballot.
     private final Ballot[] ballots;
     private final byte[] states;
 
     private long base;
     private long top; // The highest slot that is not empty, or base if there is none.
     private long bytes; // The total payload in the ring.
-    private UnknownSlots unknown = UnknownSlots.NONE; // The lost slots. They are empty and above base.
+    // The slots whose records the disk has lost. They are empty and above base.
+    private UnknownSlots unknown = UnknownSlots.NONE;
 
     ReplicatedLog(int capacity, long base) {
         this.capacity = capacity;

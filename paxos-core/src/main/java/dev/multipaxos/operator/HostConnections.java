@@ -32,8 +32,8 @@ final class HostConnections {
     private static final int RESPONSE_BYTES_MIN = 4 << 10;
 
     /**
-     * The maximum number of concurrent requests to a host when there is no shared connection. In that case, each
-     * request opens its own connection.
+     * The maximum number of concurrent requests to a host if the transport cannot keep a connection open. Each request
+     * then opens its own connection.
      */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 

@@ -19,7 +19,7 @@ class PermanentLinkFailuresTest {
     private static final int WATCHED = 20 * PARAMETERS.electionTicks();
     private static final int SAMPLE = 200;
 
-    /** The failed links. Bit {@code from × size + to} represents one direction, with nodes counted from 0. */
+    /** The failed links. Each bit of {@code lost} represents one direction of one link. */
     private record Cuts(int size, long lost) {
         boolean isCut(int from, int to) {
             return (lost >> ((from - 1) * size + to - 1) & 1) != 0;

@@ -90,7 +90,7 @@ class GoldenBytesTest {
         }
         Map<String, String> golden = golden();
         assertThat(now)
-                .as("if the change is intended, run with -Dgolden.update=true and update" + " docs/internals/wire.md")
+                .as("if the change is intended, run with -Dgolden.update=true and update docs/internals/wire.md")
                 .isEqualTo(golden);
 
         Map<String, Object> examples = examples();

@@ -48,7 +48,7 @@ final class ChangeCommands {
             sortOptions = false,
             abbreviateSynopsis = true,
             description =
-                    "Permanently removes members, whether they are running or not. Their ids can never be" + " reused.",
+                    "Permanently removes members, whether they are running or not. Their ids can never be reused.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members remove 3 --at db1:7001,db2:7001"})
     static final class Remove implements Callable<Integer> {
         @ParentCommand

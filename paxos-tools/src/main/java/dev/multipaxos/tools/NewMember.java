@@ -63,8 +63,7 @@ final class NewMember {
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description =
-                    "the keys that decrypt an encrypted backup or directory, and that encrypt the new" + " directory")
+            description = "the keys that decrypt an encrypted backup or directory, and that encrypt the new directory")
     private @Nullable String keys;
 
     @Option(

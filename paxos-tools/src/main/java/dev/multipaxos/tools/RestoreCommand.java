@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
         name = "restore",
         sortOptions = false,
         description = {
-            "Creates a member of a new cluster from a backup. Run it for each member, then start the" + " members.",
+            "Creates a member of a new cluster from a backup. Run it for each member, then start the members.",
             "Without --to, it only verifies the files that it would use and shows their contents.",
             "Nodes of the old cluster cannot join the new cluster. The backup is not modified."
         },

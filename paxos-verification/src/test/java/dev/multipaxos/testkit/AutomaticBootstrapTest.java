@@ -166,7 +166,7 @@ class AutomaticBootstrapTest {
     }
 
     @Test
-    void two_of_five_initial_members_are_replaced_at_once_after_all_have_restarted() {
+    void two_of_five_initial_members_are_replaced_together_after_all_have_restarted() {
         bootstrap(5);
         List.of(1, 2).forEach(this::wipe);
         List.of(3, 4, 5).forEach(this::stop);

@@ -108,8 +108,7 @@ final class KvServer implements Callable<Integer> {
 
     @Option(
             names = "--end-with-input",
-            description =
-                    "Exit when standard input is closed, so that the server does not outlive its parent" + " process.")
+            description = "Exit when standard input is closed, so that the server does not outlive its parent process.")
     private boolean endWithInput;
 
     @Spec

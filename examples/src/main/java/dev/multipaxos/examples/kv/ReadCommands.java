@@ -46,8 +46,7 @@ final class ReadCommands {
 
     @Command(
             name = "list",
-            description =
-                    "Prints the keys that begin with a prefix, in order, each followed by a tab and its" + " value.")
+            description = "Prints the keys that begin with a prefix, in order, each followed by a tab and its value.")
     static final class ListKeys implements Callable<Integer> {
         @Mixin
         private Connection connection;

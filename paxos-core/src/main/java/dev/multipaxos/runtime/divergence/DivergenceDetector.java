@@ -203,7 +203,7 @@ public final class DivergenceDetector {
         if (agrees) {
             report(
                     difference,
-                    "Each member that differs from the majority either stops or logs why it" + " continues",
+                    "Each member that differs from the majority either stops or logs why it continues",
                     nowNanos);
         } else if (most == null) {
             report(difference, "No majority agrees, so no member stops", nowNanos);

@@ -189,10 +189,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     }
 
     /**
-     * Reads the newest promoted snapshot completely, to check that it is intact. This check must pass before the node
+     * Reads the newest verified snapshot completely, to check that it is intact. This check must pass before the node
      * relies on that snapshot and deletes another one.
      *
-     * @return the snapshot's slot; 0 if there is no promoted snapshot, or if the snapshot cannot be read completely
+     * @return the snapshot's slot; 0 if there is no verified snapshot, or if the snapshot cannot be read completely
      */
     public static long soundUpTo(SnapshotStore store, int group) {
         try {

@@ -493,7 +493,7 @@ public final class HostCalls {
     private <T> CompletableFuture<T> explained(Throwable failure) {
         if (failure instanceof PaxosException.Unavailable) {
             throw new PaxosException.Unavailable(
-                    "the catalog did not respond in time, and no change was made. It needs a majority of" + " hosts "
+                    "the catalog did not respond in time, and no change was made. It needs a majority of hosts "
                             + hosts() + " (all of them at the first start); host " + host.self() + " can reach "
                             + loop.peers().inTouch());
         }

@@ -78,6 +78,6 @@ public final class DiskSpaceMonitor {
     /** {@return the exception for a command that is rejected because the disk is full} */
     public PaxosException refusal() {
         return new PaxosException.DiskFull(problem()
-                + ". The command was rejected: propose it at another member, or free up disk" + " space on this one");
+                + ". The command was rejected: propose it at another member, or free up disk space on this one");
     }
 }

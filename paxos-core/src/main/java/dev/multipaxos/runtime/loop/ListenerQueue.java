@@ -108,10 +108,14 @@ public final class ListenerQueue<L> {
         }
     }
 
+    /**
+     * Calls the listener on this thread. An {@link Error} is not caught, because the test simulator throws one to
+     * report a failed check or to simulate a power loss.
+     */
     private void callDirectly(Consumer<? super L> event) {
         try {
             InterruptFlag.isolate(() -> event.accept(listener));
-        } catch (RuntimeException e) { // an application bug; an Error comes from the simulator and must propagate
+        } catch (RuntimeException e) {
             logThrown(e);
         }
     }

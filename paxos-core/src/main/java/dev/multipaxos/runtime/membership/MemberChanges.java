@@ -287,7 +287,7 @@ public final class MemberChanges implements MembershipHandler {
             return "node " + identity.node()
                     + " bootstrapped the cluster alone, so starting it in the same way on an empty"
                     + " directory would bootstrap a second cluster beside the other members. Restart"
-                    + " it on its current directory with join(…) instead of member(…), and repeat the" + " request";
+                    + " it on its current directory with join(…) instead of member(…), and repeat the request";
         }
         return null;
     }

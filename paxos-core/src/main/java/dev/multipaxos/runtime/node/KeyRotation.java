@@ -97,7 +97,7 @@ final class KeyRotation {
     private void rewrite() throws StorageException {
         if (storage.space().isFull()) {
             throw new PaxosException.Unavailable("node " + node
-                    + " cannot finish the key rotation, because its disk is full. Free up disk space" + " first");
+                    + " cannot finish the key rotation, because its disk is full. Free up disk space first");
         }
         trimJournal.get().join();
         storage.reencryptSnapshots();

@@ -39,7 +39,7 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** Reports that the unverified snapshot was promoted to a regular snapshot, and now replaces the log. */
+    /** Reports that the unverified snapshot was promoted to a verified snapshot, and now replaces the log. */
     record Settled(SnapshotStore.Id id) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -159,7 +159,7 @@ public final class SnapshotJob implements Job {
      *     promoted
      * @param trimmedUpTo the slot up to which the log is trimmed; the snapshot is also promoted if no other intact
      *     snapshot reaches this slot
-     * @return the slot of the latest promoted snapshot; 0 if there is none
+     * @return the slot of the latest verified snapshot; 0 if there is none
      */
     long endTrial(boolean isNeeded, long trimmedUpTo) {
         try {

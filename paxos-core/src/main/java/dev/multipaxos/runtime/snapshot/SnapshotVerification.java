@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 /**
  * Protects against a state machine whose {@code restore} cannot read what its {@code writeTo} writes. For some time
  * after a start, called the verification period, new snapshots count as unverified (on trial). An unverified snapshot
- * does not replace the log until it is promoted to a regular snapshot. During the period, the latest promoted snapshot
+ * does not replace the log until it is promoted to a verified snapshot. During the period, the latest verified snapshot
  * and the log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
  * unverified snapshot.
  *
@@ -112,7 +112,7 @@ final class SnapshotVerification {
         end("a key rotation is being finished");
     }
 
-    /** Ends the verification period if the journal has grown too much since the latest promoted snapshot. */
+    /** Ends the verification period if the journal has grown too much since the latest verified snapshot. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
         long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();

@@ -119,7 +119,7 @@ final class StateRestorer {
 
     /**
      * Restores the unverified snapshot, if there is one. A snapshot is unverified until it has been restored
-     * successfully. If the state machine reads the whole snapshot, the snapshot is promoted to a regular snapshot.
+     * successfully. If the state machine reads the whole snapshot, the snapshot is promoted to a verified snapshot.
      * Otherwise {@link Snapshots} decides whether to keep it.
      *
      * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole

@@ -14,8 +14,7 @@ class BatchQueueTest {
     private final List<String> taken = new ArrayList<>();
 
     /**
-     * Calls {@code take} on another thread, and returns the future result once that thread is blocked without a
-     * timeout.
+     * Calls {@code take} on another thread, and returns the future result once that thread is in an untimed wait.
      */
     private CompletableFuture<Boolean> waiting() {
         CompletableFuture<Boolean> more = new CompletableFuture<>();

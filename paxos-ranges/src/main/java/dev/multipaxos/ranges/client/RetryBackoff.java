@@ -49,8 +49,8 @@ public final class RetryBackoff {
     }
 
     /**
-     * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. This leaves a
-     * competing transaction time for a few undisturbed attempts, so that the transactions can commit one after another.
+     * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. Meanwhile a
+     * competing transaction can make a few undisturbed attempts, so that the transactions commit one after another.
      */
     CompletableFuture<Void> pauseAfterConflict(long attemptNanos) {
         long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));

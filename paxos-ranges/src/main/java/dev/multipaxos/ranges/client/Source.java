@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The read interface of transactions and views.  */
+/** The read interface of transactions and views. */
 public interface Source {
 
     /**
@@ -18,6 +18,9 @@ public interface Source {
      */
     CompletableFuture<Page> read(Span keys, int limit);
 
-    /** Reads several keys concurrently, and returns their values in the same order. The cache may be ignored. */
+    /**
+     * Reads several keys concurrently, and returns their values in the same order. An implementation need not use the
+     * cache.
+     */
     CompletableFuture<List<Optional<ByteString>>> getAll(List<ByteString> keys, @Nullable Cache cache);
 }

@@ -34,7 +34,7 @@ public final class SqlCodec {
                 case MIGRATE, REHEARSE, UPGRADE, CHUNK, BATCH, CALL -> {}
                 case KIND_NOT_SET ->
                     throw new IllegalArgumentException(
-                            "not a valid request to a SQL database, or one from a later version of" + " paxos-sql");
+                            "not a valid request to a SQL database, or one from a later version of paxos-sql");
             }
             return request;
         }

@@ -110,7 +110,7 @@ public final class DiskReserve implements SpareSpace {
             } catch (IOException e) {
                 skipsLeft = SKIPS_AFTER_FAILURE;
                 LOG.warn(
-                        "{}: the file that reserves disk space could not be created; the storage will" + " retry",
+                        "{}: the file that reserves disk space could not be created; the storage will retry",
                         disk.describe(FILE),
                         e);
             }
@@ -171,7 +171,7 @@ public final class DiskReserve implements SpareSpace {
             return null;
         }
         LOG.warn(
-                "{}: the disk is full, so the file that reserves disk space becomes the next" + " journal segment",
+                "{}: the disk is full, so the file that reserves disk space becomes the next journal segment",
                 disk.describe(FILE));
         shrinkTo(bytes);
         disk.rename(FILE, name);

@@ -153,7 +153,7 @@ public final class StorageDirectory {
         diskReserve.open();
         if (!identity.whole()) {
             LOG.warn(
-                    "{}: one of its two copies was damaged and has been repaired from the other" + " copy",
+                    "{}: one of its two copies was damaged and has been repaired from the other copy",
                     disk.describe(IdentityFile.FILE));
             write(found);
         }
@@ -220,8 +220,7 @@ public final class StorageDirectory {
         }
         if (names.contains(Manifest.FILE) && readManifest().bootCount() > 0) {
             throw StorageErrors.missing(
-                    path,
-                    "it identifies the directory's owner, and the manifest shows that the directory was in" + " use");
+                    path, "it identifies the directory's owner, and the manifest shows that the directory was in use");
         }
     }
 

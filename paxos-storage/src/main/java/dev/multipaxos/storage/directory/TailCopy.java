@@ -21,9 +21,9 @@ import java.nio.ByteBuffer;
  * writing to a new file is reliable.
  *
  * <p>The old segment then ends at the last sync mark, and its data after that mark is never read again. The new segment
- * continues from that mark. The copied records keep their journal positions, batch numbers and sync marks. Only their
- * CRCs differ, because a CRC depends on the record's location. No location in the journal is therefore ever written
- * twice. Encrypted records are copied unchanged and keep their key ({@link SegmentKeys}).
+ * continues from that mark, so no part of a segment file is ever written twice. The copied records keep their journal
+ * positions, batch numbers and sync marks. Only their CRCs differ, because a CRC depends on the record's file and
+ * offset. Encrypted records are copied unchanged and keep their key ({@link SegmentKeys}).
  *
  * <p>The new file has a temporary name until the manifest lists it. Otherwise a crash could leave a segment that holds
  * records but is not listed. Such a segment would be mistaken for a sign of a stale manifest.
@@ -73,8 +73,8 @@ public final class TailCopy {
         int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
         boolean full = disk.usableBytes() - DiskReserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
         DiskReserve diskReserve = directory.diskReserve();
-        // On a full disk, the copy is written to the file that reserves disk space. Nearly as much space is soon freed
-        // again, when cutOff truncates the old segment.
+        // On a full disk, the placeholder file that reserves disk space becomes the new segment. Nearly as much space
+        // is soon freed again, when cutOff truncates the old segment.
         DiskFile reserved = full ? diskReserve.become(name, needed) : null;
         Segment copy;
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {

@@ -127,7 +127,7 @@ public final class StorageErrors {
         return new StorageException(
                 Code.DAMAGED,
                 file + ": offset " + offset + ": " + what
-                        + ": the disk has lost or changed it. No other data is affected. The next"
+                        + ": the disk has lost or changed the data. No other data is affected. The next"
                         + " snapshot, or a snapshot from another member, will replace this file.",
                 cause);
     }

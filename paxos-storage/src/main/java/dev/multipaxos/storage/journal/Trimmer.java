@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class Trimmer {
     private static final Logger LOG = LoggerFactory.getLogger(Trimmer.class);
 
-    /** Used instead of a group id when the number of bytes to keep applies to all groups. */
+    /** The group id of a trim request that applies to all groups. */
     public static final int ALL_GROUPS = 0;
 
     private final StorageDirectory directory;

@@ -321,7 +321,7 @@ public final class FileSnapshots implements SnapshotStore {
 
     /**
      * Frees space before the next snapshot is written, so that there are never more than two complete snapshots. An
-     * unverified snapshot is deleted if an intact promoted snapshot exists, because the promoted snapshot and the
+     * unverified snapshot is deleted if an intact verified snapshot exists, because the verified snapshot and the
      * journal are enough for a restart. Discarded snapshots are truncated so that only their names remain. Their
      * content is not needed, because the node has already started successfully without them.
      */
@@ -515,7 +515,7 @@ public final class FileSnapshots implements SnapshotStore {
         return reader;
     }
 
-    /** {@return the usable promoted snapshots of all groups} */
+    /** {@return the usable verified snapshots of all groups} */
     public synchronized List<Id> whole() {
         List<Id> ids = new ArrayList<>();
         for (Stored stored : all) {
@@ -542,7 +542,7 @@ public final class FileSnapshots implements SnapshotStore {
     // ---- removing ----
 
     /**
-     * Finds the newest promoted snapshot that is known to be intact, and deletes all older snapshots. A newer snapshot
+     * Finds the newest verified snapshot that is known to be intact, and deletes all older snapshots. A newer snapshot
      * is kept even if it appears corrupt or unreadable: its state exists nowhere else on this node, and the next read
      * may succeed.
      */

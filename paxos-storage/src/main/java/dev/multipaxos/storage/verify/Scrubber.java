@@ -160,7 +160,7 @@ public final class Scrubber implements Closeable {
         }
         long upTo = segments.get(at + 1).header.logicalStart();
         LOG.warn(
-                "{}: offset {}: {}: the disk has lost or changed it. The node replaces the"
+                "{}: offset {}: {}: the disk has lost or changed the data. The node replaces the"
                         + " damaged data by taking a snapshot and trimming the journal up to position {}.",
                 path,
                 offset,

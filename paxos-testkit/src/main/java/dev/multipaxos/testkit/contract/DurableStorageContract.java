@@ -77,7 +77,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             assertEquals(
                     first.identity().storageId(),
                     again.identity().storageId(),
-                    "Identity.storageId: is chosen when the storage is formatted and is the same at every" + " open");
+                    "Identity.storageId: is chosen when the storage is formatted and is the same at every open");
             assertEquals(boot, again.identity().bootCount(), "Identity.bootCount: increases by 1 with every open");
         }
     }

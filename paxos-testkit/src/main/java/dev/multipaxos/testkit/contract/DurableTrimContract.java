@@ -101,7 +101,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
                         written,
                         record -> record.slotTo() > upTo || restated.contains(record),
                         started.replayed(),
-                        "trim: removes only records up to the given slot and records that were rewritten" + " later");
+                        "trim: removes only records up to the given slot and records that were rewritten later");
             }
             assertSame(
                     above,

@@ -99,7 +99,7 @@ public final class Recorder<C, R extends @Nullable Object> {
     private synchronized void ended(long id, Outcome<R> outcome) {
         if (id < 0 || id >= operations.size()) {
             throw new IllegalArgumentException("no operation has the id " + id
-                    + ": call invoked() before each request and use the id that it returns; operations so" + " far: "
+                    + ": call invoked() before each request and use the id that it returns; operations so far: "
                     + operations.size());
         }
         Operation<C, R> open = operations.get(Math.toIntExact(id));

@@ -23,13 +23,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     // One in eight frames is decoded and checked even if the run is not traced.
     private static final int DECODED_MASK = 7;
-    // One run in this many also checks linearizability by searching for a valid order of the calls, without using the
-    // order of the log.
+    // Every eighth seed also checks linearizability without the log, by searching for a valid order of the calls.
     static final int BLIND_SEARCHES = 8;
     /**
      * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
-     * for 30 s after the transfer. The clock that measures those 30 s runs at least fifty times as fast as simulated
-     * time, so they last about 0.6 s at most.
+     * for 30 s after the transfer. The node measures that delay with a clock that the simulator speeds up at least
+     * fiftyfold, so the delay takes at most 0.6 s of simulated time.
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
@@ -326,7 +325,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         await(bound, "liveness: a healed cluster responds to every remote client", healed, clients::areServed);
         await(
                 bound + REPAIR_MICROS,
-                "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact" + " again",
+                "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact again",
                 healed,
                 () -> repairs.areDone(now()));
         // messages from earlier elections may still arrive

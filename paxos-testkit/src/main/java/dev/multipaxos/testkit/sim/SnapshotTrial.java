@@ -56,7 +56,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
             return new Tried(
                     "store: a copy of ",
                     "after a restart from its store, which held slot " + held + ", the copy",
-                    ". A slot's changes, its number and the library's entries must be stored in one" + " transaction");
+                    ". A slot's changes, its number and the library's entries must be stored in one transaction");
         }
     }
 

@@ -91,7 +91,7 @@ final class CoreMutants {
                 core(
                         "Acceptor",
                         "ONE_BALLOT_FOR_TWO",
-                        "a promise reports each vote with the promised ballot instead of the ballot of the" + " vote",
+                        "a promise reports each vote with the promised ballot instead of the ballot of the vote",
                         "new Entry(slot, log.ballot(slot), value, log.isChosen(slot))",
                         "new Entry(slot, promised, value, log.isChosen(slot))"),
                 core(
@@ -103,7 +103,7 @@ final class CoreMutants {
                 core(
                         "Replay",
                         "PROMISE_NOT_REPLAYED",
-                        "a restart recovers the promised ballot from votes only, and ignores promise" + " records",
+                        "a restart recovers the promised ballot from votes only, and ignores promise records",
                         "promised = promised.max(promise.ballot());",
                         ""),
                 core(
@@ -277,7 +277,7 @@ final class CoreMutants {
                 core(
                         "Replica",
                         "READ_BEFORE_RECOVERED",
-                        "a new leader serves reads before it has recovered the values that earlier leaders" + " chose",
+                        "a new leader serves reads before it has recovered the values that earlier leaders chose",
                         "proposer.isRecovered() && reads.begin(",
                         "reads.begin("),
                 core(
@@ -371,7 +371,7 @@ final class CoreMutants {
                 core(
                                 "Acceptor",
                                 "CHOSEN_VALUE_OVERWRITTEN",
-                                "an acceptor votes for a value other than the one that it knows to be" + " chosen",
+                                "an acceptor votes for a value other than the one that it knows to be chosen",
                                 "slot <= log.base() || isOtherwiseChosen(slot, message.value())",
                                 "slot <= log.base()")
                         .foundBy(

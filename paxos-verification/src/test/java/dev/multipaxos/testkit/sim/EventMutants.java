@@ -47,7 +47,7 @@ final class EventMutants {
                 runtime(
                                 "session/Sessions",
                                 "SESSION_END_TOLD_BY_SOME",
-                                "a member that installs a snapshot reports all of its previous sessions as" + " ended",
+                                "a member that installs a snapshot reports all of its previous sessions as ended",
                                 "        byLastUse.clear();\n        read.values()",
                                 "        ended.addAll(ids());\n        byLastUse.clear();\n        read.values()")
                         .foundBy(SIMULATED),

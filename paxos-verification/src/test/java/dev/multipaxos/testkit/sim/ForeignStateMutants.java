@@ -33,7 +33,7 @@ final class ForeignStateMutants {
                 runtime(
                                 "peer/Handshake",
                                 "INSTANCE_NOT_COMPARED",
-                                "a peer from another cluster with the same bootstrap configuration is" + " admitted",
+                                "a peer from another cluster with the same bootstrap configuration is admitted",
                                 "InstanceId.differ(member.instanceId(), instanceId())",
                                 "InstanceId.differ(instanceId(), instanceId())")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),

@@ -69,7 +69,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/HostedGroup",
                                 "RETURNED_MEMBER_REMEMBERS",
-                                "successive replicas of a group on one host share the same part of the" + " journal",
+                                "successive replicas of a group on one host share the same part of the journal",
                                 ".part(own.number())",
                                 ".part(entry.id())")
                         .foundBy(CATALOG
@@ -308,7 +308,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "GROUPS_MIXED",
-                                "the records of one group are written to another group's part of the" + " journal",
+                                "the records of one group are written to another group's part of the journal",
                                 "journal.append(number,",
                                 "journal.append(number | 1,")
                         .foundBy(SWEEP + "each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts"),
@@ -360,7 +360,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/GroupSnapshots",
                                 "REPEATED_SNAPSHOT_LOST",
-                                "a second snapshot file for the same slot is discarded before it is" + " committed",
+                                "a second snapshot file for the same slot is discarded before it is committed",
                                 "prove(reader);",
                                 "prove(reader); reader.close();")
                         .foundBy(SWEEP + "a_large_snapshot_can_be_taken_twice_at_the_same_slot"),

@@ -25,7 +25,7 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "LEASE_WITHOUT_DRIFT",
-                                "a leader uses a lease for its full duration, without a margin for clock" + " drift",
+                                "a leader uses a lease for its full duration, without a margin for clock drift",
                                 "oldest + parameters.leaseUseNanos();",
                                 "oldest + parameters.leaseNanos();")
                         .foundBy("core.LeaseTest.a_leader_measures_its_lease_from_the_time_of_the_request"),
@@ -41,13 +41,13 @@ final class LeaseMutants {
                 core(
                         "Lease",
                         "LEASE_NOT_AWAITED",
-                        "a member sends a promise to another candidate before a lease that it granted has" + " expired",
+                        "a member sends a promise to another candidate before a lease that it granted has expired",
                         "return now < awaitedUntil || isGrantedToAnother(candidate);",
                         "return now < awaitedUntil;"),
                 core(
                                 "Lease",
                                 "LEASE_GRANTED_TWICE",
-                                "a member grants a lease to a second leader before the first lease has" + " expired",
+                                "a member grants a lease to a second leader before the first lease has expired",
                                 "if (nanos > grantMax || isGrantedToAnother(leader.node())) {",
                                 "if (nanos > grantMax) {")
                         .foundBy(

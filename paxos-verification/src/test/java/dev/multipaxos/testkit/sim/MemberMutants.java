@@ -250,7 +250,7 @@ final class MemberMutants {
                 runtime(
                                 "peer/Handshake",
                                 "STRANGERS_REFUSED",
-                                "a new member is rejected by the members that were offline when it was" + " added",
+                                "a new member is rejected by the members that were offline when it was added",
                                 "!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)",
                                 "!members.isMember(member.from())")
                         .foundBy(
@@ -311,7 +311,7 @@ final class MemberMutants {
                 runtime(
                                 "membership/MemberChanges",
                                 "LEVEL_NOT_ASKED",
-                                "the membership changes although one member does not support membership" + " changes",
+                                "the membership changes although one member does not support membership changes",
                                 "if (concerned && !parts.handshake().levels(node).covers(needed)) {",
                                 "if (false) {")
                         .foundBy(

@@ -27,7 +27,7 @@ final class ReadMutants {
                 core(
                                 "QuorumReads",
                                 "ASKS_FORMER_MEMBERS",
-                                "a quorum read accepts responses from a configuration that is no longer in" + " effect",
+                                "a quorum read accepts responses from a configuration that is no longer in effect",
                                 "members.of(round.upTo() + 1).equals(round.asked())",
                                 "round.isAnswered()")
                         .foundBy("core.QuorumReadsTest"

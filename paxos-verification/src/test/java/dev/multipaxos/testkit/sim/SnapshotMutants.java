@@ -65,7 +65,7 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
-                                "the state machine restores a snapshot whose integrity has not been" + " verified",
+                                "the state machine restores a snapshot whose integrity has not been verified",
                                 "if (!isCheckpoint)",
                                 "if (false)")
                         .foundBy(
@@ -228,7 +228,7 @@ final class SnapshotMutants {
                 runtime(
                                 "snapshot/SnapshotReceiver",
                                 "ANOTHER_SNAPSHOT_RECEIVED",
-                                "a received snapshot is kept although its checksum differs from the offered" + " one",
+                                "a received snapshot is kept although its checksum differs from the offered one",
                                 "if (!now.hasValidChecksum()) {",
                                 "if (!now.isWhole()) {")
                         .foundBy(

@@ -157,7 +157,7 @@ public final class Demo implements Callable<Integer> {
         int first = await("the servers elected a leader", cluster, () -> leader(survey));
         out.printf(
                 Locale.ROOT,
-                "Server %d leads. %d clients send at least %,d writes, cycling through %,d files with %,d" + " lines%n",
+                "Server %d leads. %d clients send at least %,d writes, cycling through %,d files with %,d lines%n",
                 first,
                 clients,
                 writes,

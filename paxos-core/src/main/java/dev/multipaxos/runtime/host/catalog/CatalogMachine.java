@@ -46,7 +46,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     public static final Codec<CatalogCommand> COMMANDS = codec(CatalogCodec::encode, CatalogCodec::decodeCommand);
     public static final Codec<Answer> ANSWERS = codec(CatalogCodec::encode, CatalogCodec::decodeAnswer);
 
-    private static final String NO_NUMBERS = "the catalog has given away all numbers for groups and moves";
+    private static final String NO_NUMBERS = "the catalog has run out of ids for groups and moves";
 
     private interface Decoder<T> {
         T decode(Bytes bytes) throws WireException;

@@ -229,7 +229,7 @@ public final class CommandCalls {
                         onlyTry
                                 ? new PaxosException.NotExecuted("the command was refused: " + why)
                                 : new PaxosException.OutcomeUnknown(
-                                        "one submission of the command was refused, but another may be" + " executed: "
+                                        "one submission of the command was refused, but another may be executed: "
                                                 + why));
             }
             case SESSION_EXPIRED ->

@@ -153,7 +153,7 @@ public final class QueryCalls {
                         PeerText.oneLine(result.payload().toUtf8())));
             case OVERLOADED ->
                 query.fail(new PaxosException.Overloaded(
-                        "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again" + " later"));
+                        "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again later"));
             case STOPPED -> {
                 requeue(query);
                 link.leave("it has stopped");

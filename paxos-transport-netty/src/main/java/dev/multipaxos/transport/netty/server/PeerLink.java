@@ -396,7 +396,7 @@ public final class PeerLink {
         @Override
         public void onData(Bytes frame) throws FrameException {
             throw new FrameException(
-                    "sent data on a connection that it did not open; on such a connection it may" + " only respond");
+                    "sent data on a connection that it did not open; on such a connection it may only respond");
         }
 
         @Override

@@ -136,7 +136,7 @@ public final class Certificates implements AutoCloseable {
         if (flaw != null) {
             startedWithFlaw = true;
             LOG.warn(
-                    "peers will reject this certificate: {}. Correct {}; the files are reloaded" + " automatically",
+                    "peers will reject this certificate: {}. Correct {}; the files are reloaded automatically",
                     flaw,
                     files());
         }

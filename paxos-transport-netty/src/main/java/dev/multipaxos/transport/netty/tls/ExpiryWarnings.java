@@ -49,7 +49,7 @@ final class ExpiryWarnings {
                 .forEach(certificate -> {
                     silentUntil = now.plus(PAUSE);
                     log.warn(
-                            "the certificate of {} {} on {}: renew it in {}; the files are reloaded" + " automatically",
+                            "the certificate of {} {} on {}: renew it in {}; the files are reloaded automatically",
                             CertificateNames.subject(certificate),
                             end(certificate).isAfter(now) ? "expires" : "expired",
                             end(certificate),

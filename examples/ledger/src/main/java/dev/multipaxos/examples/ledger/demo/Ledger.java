@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "ledger",
         description = "Moves money between 1,000 accounts in the ranges of five hosts. One account is hot, so"
-                + " that its range splits. Kills and restarts hosts and clients, and then verifies the" + " accounts.",
+                + " that its range splits. Kills and restarts hosts and clients, and then verifies the accounts.",
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {"0:All checks passed.", "1:A check failed; the data and logs are kept.", "2:Invalid arguments."
         },
