@@ -247,7 +247,7 @@ public final class FileSnapshots implements SnapshotStore {
     public synchronized @Nullable Id onTrial(int group) throws StorageException {
         checkOpen();
         for (Stored stored : newestFirst(group, Kind.ON_TRIAL)) {
-            Id id = isNewerThanAllPromoted(stored) ? identify(stored) : null;
+            Id id = isNewerThanAllVerified(stored) ? identify(stored) : null;
             if (id != null) {
                 return id;
             }
@@ -255,7 +255,7 @@ public final class FileSnapshots implements SnapshotStore {
         return null;
     }
 
-    private boolean isNewerThanAllPromoted(Stored stored) {
+    private boolean isNewerThanAllVerified(Stored stored) {
         List<Stored> counting = newestFirst(stored.name.group(), Kind.COUNTS);
         return counting.isEmpty() || counting.get(0).name.slot() < stored.name.slot();
     }
@@ -305,12 +305,12 @@ public final class FileSnapshots implements SnapshotStore {
 
     @Override
     public synchronized boolean hasDismissed(int group) {
-        return dismissed(group).stream().anyMatch(this::isNewerThanAllPromoted);
+        return dismissed(group).stream().anyMatch(this::isNewerThanAllVerified);
     }
 
     @Override
     public synchronized boolean hasFailed(int group) {
-        return newestFirst(group, Kind.FAILED).stream().anyMatch(this::isNewerThanAllPromoted);
+        return newestFirst(group, Kind.FAILED).stream().anyMatch(this::isNewerThanAllVerified);
     }
 
     private List<Stored> dismissed(int group) {
