@@ -24,6 +24,11 @@ jobs:
       # The script installs these packages itself only when it runs as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
       - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" bash .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-check
+          path: '**/target/*-reports'
 
   jdk-25:
     runs-on: ubuntu-latest
@@ -37,3 +42,29 @@ jobs:
           cache: maven
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
       - run: bash .ci/run jdk-25
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-jdk-25
+          path: '**/target/*-reports'
+
+  default-build:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -ntp verify
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ matrix.os }}
+          path: '**/target/*-reports'
