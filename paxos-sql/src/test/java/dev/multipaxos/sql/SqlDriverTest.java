@@ -6,7 +6,9 @@ import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -16,7 +18,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -152,16 +153,12 @@ class SqlDriverTest {
         }
     }
 
-    private void openssl(String arguments) throws Exception {
-        Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+    private void openssl(String arguments) throws IOException, InterruptedException {
+        CertificateAuthority.openssl(directory, arguments);
     }
 
     private void createCertificates() throws Exception {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         String request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365";
         openssl(request + " -subj /CN=ca -keyout ca.key -out ca.pem");
         for (String owner : List.of("node/1", "client/app", "client/viewer", "client/guest")) {

@@ -9,7 +9,6 @@ import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -25,21 +24,11 @@ class TlsConnectionTest {
     @TempDir
     private Path files;
 
-    private String openssl(String arguments) throws InterruptedException {
-        try {
-            Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
-                    .directory(files.toFile())
-                    .redirectErrorStream(true)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.waitFor()).as(output).isZero();
-            return output;
-        } catch (IOException e) {
-            return "none: " + e;
-        }
+    private void openssl(String arguments) throws IOException, InterruptedException {
+        CertificateAuthority.openssl(files, arguments);
     }
 
-    private void sign(String name, String uri) throws InterruptedException {
+    private void sign(String name, String uri) throws IOException, InterruptedException {
         openssl("req -x509 -days 365 -CA ca.pem -CAkey ca.key -subj /CN=" + name + " -addext basicConstraints=CA:FALSE"
                 + " -addext subjectAltName=URI:multipaxos://orders/" + uri + " -keyout " + name + ".key -out " + name
                 + ".pem" + KEY);
@@ -48,7 +37,7 @@ class TlsConnectionTest {
     @Test
     void a_command_uses_the_certificates_from_a_settings_file_and_fails_without_them()
             throws IOException, InterruptedException {
-        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         openssl("req -x509 -days 365 -subj /CN=authority -keyout ca.key -out ca.pem" + KEY);
         sign("node", "node/1");
         sign("operator", "client/operator");

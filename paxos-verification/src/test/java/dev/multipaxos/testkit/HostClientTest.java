@@ -371,8 +371,9 @@ class HostClientTest {
     }
 
     @Test
-    void the_authorizer_identifies_clients_by_their_certificates() throws InterruptedException {
-        assumeTrue(certify("ca", ""), "OpenSSL 3 is needed to make certificates");
+    void the_authorizer_identifies_clients_by_their_certificates() throws IOException, InterruptedException {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
+        certify("ca", "");
         Transport guarded = NettyTransport.tls(tls("node/1"))
                 .withAuthorizer(
                         (identity, action) -> identity.equals("writer") == (action == Authorizer.Action.PROPOSE));
@@ -412,25 +413,17 @@ class HostClientTest {
         }
     }
 
-    private Tls tls(String identity) throws InterruptedException {
+    private Tls tls(String identity) throws IOException, InterruptedException {
         String file = identity.replace('/', '-');
         String signed = " -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
                 + " -addext subjectAltName=URI:multipaxos://hosts/" + identity;
-        assumeTrue(certify(file, signed), "OpenSSL 3 is needed to make certificates");
+        certify(file, signed);
         return Tls.pem(directory.resolve(file + ".pem"), directory.resolve(file + ".key"), directory.resolve("ca.pem"));
     }
 
-    private boolean certify(String file, String more) throws InterruptedException {
-        String command = "openssl req -x509 -days 365 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-                + " -subj /CN=" + file + " -keyout " + file + ".key -out " + file + ".pem" + more;
-        try {
-            return new ProcessBuilder(command.split(" ", -1))
-                            .directory(directory.toFile())
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException e) {
-            return false;
-        }
+    private void certify(String file, String more) throws IOException, InterruptedException {
+        String arguments = "req -x509 -days 365 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=" + file
+                + " -keyout " + file + ".key -out " + file + ".pem" + more;
+        CertificateAuthority.openssl(directory, arguments);
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.examples.kv.demo.FreePorts;
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -185,7 +186,7 @@ class SqlCommandTest {
 
     @Test
     void the_server_and_the_shell_use_tls_when_given_certificates() throws Exception {
-        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
         openssl(newKey + " -subj /CN=authority -keyout ca.key -out ca.pem");
         for (String name : List.of("node", "client")) {
@@ -203,7 +204,7 @@ class SqlCommandTest {
     /** A machine certificate contains a DNS name instead of a node id. */
     @Test
     void the_server_and_the_shell_accept_machine_certificates() throws Exception {
-        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
         openssl(newKey + " -subj /CN=authority -keyout ca.key -out ca.pem");
         for (String name : List.of("db-0", "app")) {
@@ -226,19 +227,8 @@ class SqlCommandTest {
                 "--trust=" + directory.resolve("ca.pem"));
     }
 
-    /** {@return the output of a successful run; empty if OpenSSL is not installed} */
-    private static String openssl(String arguments) throws InterruptedException {
-        try {
-            Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
-                    .directory(directory.toFile())
-                    .redirectErrorStream(true)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.waitFor()).as(output).isZero();
-            return output;
-        } catch (IOException e) {
-            return "";
-        }
+    private static void openssl(String arguments) throws IOException, InterruptedException {
+        CertificateAuthority.openssl(directory, arguments);
     }
 
     @Test

@@ -1,14 +1,13 @@
 package dev.multipaxos.testkit.contract;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,23 +25,15 @@ class TlsTransportContractTest extends NettyTransportContractTest {
     private static Path files;
 
     @BeforeAll
-    static void create_a_certificate_authority() {
-        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+    static void create_a_certificate_authority() throws InterruptedException {
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         openssl("req -x509 -days 365 -subj /CN=authority -keyout ca.key -out ca.pem" + KEY);
     }
 
-    private static String openssl(String arguments) {
+    private static void openssl(String arguments) {
         try {
-            Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
-                    .directory(files.toFile())
-                    .redirectErrorStream(true)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.waitFor()).as(output).isZero();
-            return output;
-        } catch (IOException e) {
-            return "none: " + e;
-        } catch (InterruptedException e) {
+            CertificateAuthority.openssl(files, arguments);
+        } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
     }

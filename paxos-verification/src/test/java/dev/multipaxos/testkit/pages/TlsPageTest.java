@@ -8,6 +8,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.testkit.MemoryStorage;
@@ -45,7 +46,7 @@ class TlsPageTest {
 
     @BeforeEach
     void run_the_commands_of_the_page() throws IOException, InterruptedException {
-        assumeTrue(run("openssl version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         for (Page.Block block : Page.read(PAGE).blocks()) {
             if (block.language().equals("sh")) {
                 run("set -e\n" + block.text());
@@ -56,7 +57,7 @@ class TlsPageTest {
         }
     }
 
-    private String run(String commands) throws IOException, InterruptedException {
+    private void run(String commands) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("bash", "-c", commands)
                 .directory(files.toFile())
                 .redirectErrorStream(true)
@@ -64,7 +65,6 @@ class TlsPageTest {
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         boolean isThere = process.waitFor() != 127;
         assertThat(isThere && process.exitValue() != 0).as(output).isFalse();
-        return output;
     }
 
     @AfterEach
