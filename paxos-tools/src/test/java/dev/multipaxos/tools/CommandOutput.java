@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /**
- * The result of a command.
+ * The result of a command. Its lines end with a line feed on every platform.
  *
  * @param code the exit code
  * @param out the standard output, which contains the results
@@ -19,7 +19,11 @@ record CommandOutput(int code, String out, String err) {
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
                 .execute(arguments);
-        return new CommandOutput(code, out.toString(), err.toString());
+        return new CommandOutput(code, text(out), text(err));
+    }
+
+    private static String text(StringWriter printed) {
+        return printed.toString().replace(System.lineSeparator(), "\n");
     }
 
     static CommandOutput paxos(String... arguments) {

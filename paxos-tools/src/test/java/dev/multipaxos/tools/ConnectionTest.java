@@ -135,7 +135,8 @@ class ConnectionTest {
         assertThat(new Setting("tls/a.pem", "", directory).path()).isEqualTo(directory.resolve("tls/a.pem"));
         assertThat(new Setting("~/a.pem", "", directory).path())
                 .isEqualTo(Path.of(System.getProperty("user.home"), "a.pem"));
-        assertThat(new Setting("/etc/a.pem", "", directory).path()).isEqualTo(Path.of("/etc/a.pem"));
+        Path absolute = Path.of("/etc/a.pem").toAbsolutePath();
+        assertThat(new Setting(absolute.toString(), "", directory).path()).isEqualTo(absolute);
     }
 
     @ParameterizedTest

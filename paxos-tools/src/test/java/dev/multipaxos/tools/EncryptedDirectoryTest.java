@@ -44,7 +44,7 @@ class EncryptedDirectoryTest {
         assertThat(paxos("dump", place, "--json").out()).contains("\"encryptedWith\":\"2026\"");
 
         assertThat(paxos("dump", place, "--values", "--keys", keys.toString()).out())
-                .endsWith(" slot 3 Chosen, 5 bytes 76616c7565" + System.lineSeparator());
+                .endsWith(" slot 3 Chosen, 5 bytes 76616c7565\n");
         CommandOutput wrong =
                 paxos("dump", place, "--keys", directory.resolve("nowhere").toString());
         assertThat(wrong.code()).isEqualTo(1);

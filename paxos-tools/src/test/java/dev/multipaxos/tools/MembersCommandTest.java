@@ -62,7 +62,7 @@ class MembersCommandTest {
         }
         assertThat(members("--json").out())
                 .startsWith("{\"members\":[{\"id\":1,\"address\":\"" + cluster.address(1) + "\"},")
-                .endsWith(",\"settled\":true}" + System.lineSeparator());
+                .endsWith(",\"settled\":true}\n");
     }
 
     @Test

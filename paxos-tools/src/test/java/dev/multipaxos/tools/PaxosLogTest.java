@@ -135,7 +135,8 @@ class PaxosLogTest {
      * instead.
      */
     private void isGolden(String name, CommandOutput result) throws IOException {
-        String text = result.out().replace(directory.toString(), "DIRECTORY");
+        String directoryInJson = directory.toString().replace("\\", "\\\\");
+        String text = result.out().replace(directoryInJson, "DIRECTORY");
         String written = System.getProperty("golden.write");
         if (written != null) {
             Files.writeString(Path.of(written, name), text);

@@ -81,7 +81,7 @@ class StatusCommandTest {
             result = ask("transfer", String.valueOf(other));
         }
         assertThat(result)
-                .isEqualTo(new CommandOutput(0, "member " + other + " is the leader" + System.lineSeparator(), ""));
+                .isEqualTo(new CommandOutput(0, "member " + other + " is the leader\n", ""));
 
         Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().log().executedSlot() > 0));

@@ -121,11 +121,15 @@ class ConfigurationIT {
         awaitPrinted(printed, "1\tapple\n");
         run(Kv.OK, "delete", "fruit");
         watch.join();
-        assertThat(printed).hasToString("-\tabsent\n1\tapple\n-\tabsent\n");
+        assertThat(textOf(printed)).isEqualTo("-\tabsent\n1\tapple\n-\tabsent\n");
+    }
+
+    private static String textOf(StringWriter printed) {
+        return printed.toString().replace(System.lineSeparator(), "\n");
     }
 
     private static void awaitPrinted(StringWriter printed, String text) {
-        await(text).atMost(KvCluster.TIMEOUT).until(() -> printed.toString().endsWith(text));
+        await(text).atMost(KvCluster.TIMEOUT).until(() -> textOf(printed).endsWith(text));
     }
 
     /** Runs the command line in this process, and returns its standard output and error output together. */
@@ -141,6 +145,6 @@ class ConfigurationIT {
         all[words.length + 1] = String.join(",", cluster.addresses().values());
         int actual = Kv.commandLine(to, to).execute(all);
         assertThat(actual).as("%s printed %s", List.of(words), printed).isEqualTo(exitCode);
-        return printed.toString();
+        return textOf(printed);
     }
 }

@@ -25,6 +25,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -193,10 +194,11 @@ class RocksStoreTest {
         Path source = directory.resolve("old");
         RocksStore plain = store("new").importFrom(source);
         assertThatThrownBy(new Table(plain)::start).hasMessageContaining("no file CURRENT");
+        String walName = OS.WINDOWS.isCurrentOs() ? "wal 1" : "wal: 1"; // Windows forbids ":" in names.
         try (Options options = new Options()
                         .setCreateIfMissing(true)
                         .setMergeOperatorName("stringappend")
-                        .setWalDir(directory.resolve("wal: 1").toString());
+                        .setWalDir(directory.resolve(walName).toString());
                 RocksDB old = RocksDB.open(options, source.toString())) {
             old.createColumnFamily(new ColumnFamilyDescriptor(bytes("extra"))).close();
             old.merge(bytes("k"), bytes("a"));

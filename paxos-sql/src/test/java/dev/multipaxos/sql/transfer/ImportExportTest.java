@@ -22,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ImportExportTest {
@@ -65,7 +66,8 @@ class ImportExportTest {
     }
 
     private Path source(String script) throws Exception {
-        return PlainSqlite.create(Files.createTempDirectory(directory, "source").resolve("my ?#% file.db"), script);
+        String name = OS.WINDOWS.isCurrentOs() ? "my #% file.db" : "my ?#% file.db"; // Windows forbids "?" in names.
+        return PlainSqlite.create(Files.createTempDirectory(directory, "source").resolve(name), script);
     }
 
     /** Every member, and an export, must then have exactly the content of the file. */

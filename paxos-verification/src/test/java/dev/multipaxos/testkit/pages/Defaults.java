@@ -85,7 +85,7 @@ final class Defaults {
     private static String found(String type, String pattern) throws IOException {
         for (Path source : Page.files("/" + type + ".java")) {
             Matcher matcher = Pattern.compile(pattern, Pattern.DOTALL).matcher(Files.readString(source));
-            if (source.toString().contains("/src/main/") && matcher.find()) {
+            if (Page.isMainSource(source) && matcher.find()) {
                 return matcher.group(1);
             }
         }

@@ -87,7 +87,7 @@ class ErrorsPageTest {
     void the_quoted_startup_errors_occur_in_the_code() throws IOException {
         StringBuilder sources = new StringBuilder();
         for (Path source : Page.files(".java")) {
-            if (source.toString().contains("/src/main/")) {
+            if (Page.isMainSource(source)) {
                 sources.append(JOINT.matcher(Files.readString(source)).replaceAll(""));
             }
         }

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.pages;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -55,13 +56,22 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (file.toString().endsWith(ending)) {
+                if (withSlashes(file).endsWith(ending)) {
                     found.add(file);
                 }
                 return FileVisitResult.CONTINUE;
             }
         });
         return found.stream().sorted().toList();
+    }
+
+    /** {@return whether a file belongs to the main code of a module} */
+    static boolean isMainSource(Path file) {
+        return withSlashes(file).contains("/src/main/");
+    }
+
+    private static String withSlashes(Path file) {
+        return file.toString().replace(File.separatorChar, '/');
     }
 
     static Page read(Path file) {

@@ -117,6 +117,6 @@ class SimulateTest {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
         int code = Simulate.run(arguments, out, out, simulations);
-        return code + ": " + output.toString(StandardCharsets.UTF_8);
+        return code + ": " + output.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
     }
 }
