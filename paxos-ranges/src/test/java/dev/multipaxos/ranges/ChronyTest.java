@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the clock error bound that is derived from chrony's report. {@code cat} stands in for {@code chronyc}. */
-@DisabledOnOs(OS.WINDOWS)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX commands, such as cat")
 class ChronyTest {
 
     /** The offset is 1 ms, the root delay 4 ms, and the root dispersion 0.5 ms. */

@@ -17,12 +17,15 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Simulates a crash and a power loss at every crash point, which is a step that the code reports to a test hook. The
  * database must recover and then match a database that did not crash.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "copies files while SQLite has locked them")
 class CrashTest {
 
     /**

@@ -77,7 +77,7 @@ class DiskErrorsTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs links, and a /dev/null on which fsync fails")
     void no_slot_becomes_durable_after_a_failed_fsync_until_a_restart() throws IOException {
         try (LocalMember member = withOneRow()) {
             long durable = member.machine().durableSlot();
@@ -98,7 +98,7 @@ class DiskErrorsTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs links, and a /dev/null on which fsync fails")
     void a_failed_fsync_stops_an_idle_member_while_the_others_continue() throws Exception {
         try (Trio trio = new Trio(directory)) {
             trio.member(1).migrate("1", TABLE);

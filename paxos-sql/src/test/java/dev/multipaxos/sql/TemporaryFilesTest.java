@@ -1,7 +1,6 @@
 package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
@@ -11,9 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member does not need the system's temporary directory. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "finds open files in /proc")
 class TemporaryFilesTest {
     private static final Path OPEN_FILES = Path.of("/proc/self/fd");
 
@@ -48,7 +50,6 @@ class TemporaryFilesTest {
 
     @Test
     void scattered_updates_write_their_statement_journal_beside_the_database(@TempDir Path scratch) throws IOException {
-        assumeTrue(Files.isDirectory(OPEN_FILES));
         Path directory = scratch.toRealPath().resolve("it's a member");
         List<Path> ofOtherTests = temporaryFiles();
         List<Path> seen = new ArrayList<>();
@@ -73,7 +74,6 @@ class TemporaryFilesTest {
 
     @Test
     void the_leader_writes_its_savepoint_journal_beside_the_database(@TempDir Path scratch) throws IOException {
-        assumeTrue(Files.isDirectory(OPEN_FILES));
         Path directory = scratch.toRealPath().resolve("it's a member");
         List<Path> ofOtherTests = temporaryFiles();
         List<Path> seen = new ArrayList<>();

@@ -113,7 +113,7 @@ class DirectWritesTest {
 
     @Test
     void on_ext4_and_xfs_a_direct_file_replaces_the_buffered_one_and_is_still_fsynced() throws IOException {
-        assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(temp).type()));
+        assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(temp).type()), "needs ext4 or XFS");
         create("file", PAGE);
         DiskFile plain = disk.open("file", true);
         try (DiskFile direct = disk.forJournal("file", plain)) {

@@ -91,7 +91,9 @@ class FileSystemDiskTest {
 
     @Test
     void direct_reads_are_used_where_the_file_system_supports_them() throws Exception {
-        Assumptions.assumeTrue(supportsDirectReads(Files.writeString(temp.resolve("file"), "here")));
+        Assumptions.assumeTrue(
+                supportsDirectReads(Files.writeString(temp.resolve("file"), "here")),
+                "needs ext4 or XFS with direct reads");
         FileSystemDisk disk = new FileSystemDisk(temp);
         DiskFile file = requireNonNull(disk.openPastCache("file"));
         assertThat(file.read(ByteBuffer.allocate(10), 1)).isEqualTo(3);

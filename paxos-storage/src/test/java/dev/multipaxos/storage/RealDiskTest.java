@@ -31,6 +31,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the storage with real files and real background threads. */
@@ -217,6 +219,7 @@ class RealDiskTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
     void the_lock_also_applies_through_a_symbolic_link_or_an_equivalent_path() throws Exception {
         Path directory = Files.createDirectory(temp.resolve("node"));
         Path link = Files.createSymbolicLink(temp.resolve("link"), directory);

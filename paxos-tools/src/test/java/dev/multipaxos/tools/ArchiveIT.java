@@ -14,10 +14,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unpacks the distribution archive and runs it as a user would. */
 @Timeout(120)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell, tar and symbolic links")
 class ArchiveIT {
 
     @TempDir

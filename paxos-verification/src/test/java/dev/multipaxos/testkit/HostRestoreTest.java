@@ -199,7 +199,7 @@ class HostRestoreTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a named pipe")
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void a_pipe_is_refused_without_waiting_for_its_writer() throws IOException, InterruptedException {
         Path pipe = directory.path().resolve("pipe");

@@ -32,6 +32,8 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -40,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * output that the page shows. When the page builds a changed program, the test overwrites the jar of the first build
  * while the members are running. The test differs from the page only in the ports that it uses.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "the page uses POSIX commands and signals")
 class PageIT {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");

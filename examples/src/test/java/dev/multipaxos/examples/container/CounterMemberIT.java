@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * their host names can be resolved. Later, a member is stopped with SIGTERM and restarts at another address, with its
  * existing volume.
  */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs the loopback addresses 127.0.1.x, and signals")
 class CounterMemberIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MEMBERS = 3;

@@ -17,6 +17,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * run keeps its directory, which has the log of each pod.
  */
 @Timeout(900)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "stops the members with SIGTERM")
 class StatefulSetIT {
     private static final long FIRST_SEED = Long.getLong("statefulset.seed", 1);
 

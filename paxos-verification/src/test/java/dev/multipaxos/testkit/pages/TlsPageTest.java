@@ -27,10 +27,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows {@code docs/guide/tls.md}: runs its shell commands, and enables TLS on a running cluster. */
 @Timeout(180)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "the commands of the page need bash")
 class TlsPageTest {
 
     private static final Path PAGE = Page.ROOT.resolve("docs/guide/tls.md");

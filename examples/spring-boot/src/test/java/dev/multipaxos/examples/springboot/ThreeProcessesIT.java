@@ -24,6 +24,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged application as three processes of its executable jar. */
@@ -73,6 +75,7 @@ class ThreeProcessesIT {
 
     /** A service manager sends SIGTERM. Spring then closes the node, and the process exits. */
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs SIGTERM")
     void a_process_exits_on_sigterm() {
         assertThat(send(1, "PUT", "colour", "red").statusCode()).isEqualTo(204);
         for (int member = 1; member <= MEMBERS; member++) {
