@@ -47,6 +47,8 @@ final class DirectoryCopy {
                 Path target = to.resolve(from.relativize(entry.getKey()));
                 if (entry.getValue().isDirectory()) {
                     Files.createDirectory(target);
+                } else if (entry.getValue().bytes() == 0) {
+                    Files.createFile(target); // Windows cannot open the empty LOCK file of a running RocksDB.
                 } else {
                     Files.copy(entry.getKey(), target);
                 }
