@@ -1,5 +1,7 @@
 package dev.multipaxos.live;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.fixtures.Cluster;
@@ -23,6 +25,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +35,7 @@ final class Browser implements AutoCloseable {
     /** The timeout for the browser to start, stop or render a page. */
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path profile;
@@ -41,13 +46,16 @@ final class Browser implements AutoCloseable {
 
     /**
      * {@return the executable that the system property {@code chromium} specifies, or else the first Chromium
-     * executable on the PATH}
+     * executable on the PATH} Chrome is preferred, because Ubuntu's AppArmor rules permit its sandbox, but not that of
+     * a Chromium that was unpacked from an archive, as on GitHub's runners.
      */
     static Optional<Path> program() {
         String named = System.getProperty("chromium", "");
-        Stream<Path> onPath = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-                .flatMap(place -> Stream.of("chromium", "chromium-browser", "google-chrome")
-                        .map(name -> Path.of(place, name)));
+        String[] places = System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1);
+        Stream<Path> onPath = Stream.of("google-chrome", "chromium", "chromium-browser")
+                .flatMap(name -> Stream.of(places).map(place -> new File(place, name)))
+                .filter(File::isFile) // An entry of the PATH need not be a valid path.
+                .map(File::toPath);
         return Stream.concat(named.isEmpty() ? Stream.of() : Stream.of(Path.of(named)), onPath)
                 .filter(Files::isExecutable)
                 .findFirst();
@@ -64,6 +72,7 @@ final class Browser implements AutoCloseable {
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-sync",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile));
         if (System.getProperty("user.name").equals("root")) {
@@ -74,12 +83,21 @@ final class Browser implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(profile.resolve("browser.log").toFile())
                 .start();
+        try {
+            socket = connect(program);
+        } catch (IOException | RuntimeException | AssertionError e) {
+            stop();
+            throw e;
+        }
+    }
+
+    private WebSocket connect(Path program) throws IOException {
         Path portFile = profile.resolve("DevToolsActivePort");
         Cluster.await(TIMEOUT, () -> !process.isAlive() || lines(portFile).size() == 2);
         if (!process.isAlive()) {
             throw new IOException(program + " exited: " + Files.readString(profile.resolve("browser.log")));
         }
-        socket = HttpClient.newHttpClient()
+        return HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .buildAsync(
                         URI.create("ws://127.0.0.1:" + lines(portFile).get(0)
@@ -111,6 +129,15 @@ final class Browser implements AutoCloseable {
         }
     }
 
+    /** Signals that the browser responded to a request with an error. */
+    private static final class ErrorResponseException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        ErrorResponseException(String message) {
+            super(message);
+        }
+    }
+
     private JsonNode ask(String session, String method, Map<String, ?> parameters) {
         int id = ++lastRequestId;
         try {
@@ -127,7 +154,7 @@ final class Browser implements AutoCloseable {
                 JsonNode answer = JSON.readTree(message);
                 if (answer.path("id").asInt() == id) {
                     if (answer.has("error")) {
-                        throw new IllegalStateException(method + ": " + answer.get("error"));
+                        throw new ErrorResponseException(method + ": " + answer.get("error"));
                     }
                     return answer.get("result");
                 }
@@ -183,6 +210,30 @@ final class Browser implements AutoCloseable {
                     .asText();
         }
 
+        /**
+         * Waits until the result of a JavaScript expression passes an assertion. A page redraws itself from the members
+         * that responded in time, so a single reading may be incomplete. A reading fails while the page redirects.
+         */
+        void await(String expression, Consumer<String> assertion) {
+            long begunNanos = System.nanoTime();
+            while (true) {
+                try {
+                    assertion.accept(value(expression));
+                    return;
+                } catch (AssertionError | ErrorResponseException e) {
+                    if (System.nanoTime() - begunNanos > TIMEOUT.toNanos()) {
+                        throw new AssertionError("timed out waiting for " + expression, e);
+                    }
+                }
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            }
+        }
+
+        /** Waits until a JavaScript condition is true. */
+        void await(String condition) {
+            await(condition, result -> assertThat(result).isEqualTo("true"));
+        }
+
         /** {@return a PNG screenshot of the full page} */
         byte[] picture() {
             size(Integer.parseInt(value("Math.ceil(document.body.getBoundingClientRect().height)")));
@@ -196,8 +247,15 @@ final class Browser implements AutoCloseable {
     @Override
     public void close() {
         socket.abort();
+        stop();
+    }
+
+    private void stop() {
         process.destroy();
-        process.onExit().join();
+        process.onExit()
+                .completeOnTimeout(process, TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+        process.destroyForcibly();
         Cluster.await(TIMEOUT, this::deleteProfile); // Child processes may still be writing to the profile.
     }
 

@@ -15,12 +15,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the page and the health endpoints of hosts. */
 @Timeout(180)
 class HostPageTest {
+    /** Clicks the first group and returns its name in one step, so that the page cannot redraw in between. */
+    private static final String CLICK_FIRST_GROUP =
+            "(button => (button.click(), button.textContent))(document.querySelector('#groups button'))";
+
 
     private static final String MARKUP = "<b id=\"injected\">ä&group=x+%</b>";
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -91,11 +96,8 @@ class HostPageTest {
         }
     }
 
-    private static void await(Browser.Tab tab, String condition) {
-        Cluster.await(Browser.TIMEOUT, () -> tab.value(condition).equals("true"));
-    }
-
     @Test
+    @Tag("slow")
     void a_browser_shows_names_as_text_and_finds_a_group_and_its_replicas() throws IOException {
         Optional<Path> program = Browser.program();
         assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
@@ -103,20 +105,17 @@ class HostPageTest {
                 LivePage outside = LivePage.ofMembers("0", scene.addresses());
                 Browser browser = new Browser(program.get())) {
             Browser.Tab tab = browser.open(outside.address(), 390, false);
-            await(
-                    tab,
+            tab.await(
                     "document.querySelectorAll('#groups tr').length === 50 && at('hosts').textContent.includes('injected')");
-            assertThat(tab.value("document.querySelector('#groups button').textContent"))
-                    .isEqualTo(MARKUP);
-            tab.value("document.querySelector('#groups button').click()");
-            await(tab, "at('failures').textContent.includes('cannot be decremented')");
+            tab.await(CLICK_FIRST_GROUP, name -> assertThat(name).isEqualTo(MARKUP));
+            tab.await("at('failures').textContent.includes('cannot be decremented')");
             assertThat(tab.value("at('injected')")).isEqualTo("null");
             assertThat(tab.value("document.documentElement.scrollWidth")).isEqualTo("390");
 
             tab.value("(at('search').value = 'customer-59', at('search').oninput())");
-            await(tab, "at('shown').textContent === '1 group'");
-            tab.value("document.querySelector('#groups button').click()");
-            await(tab, "at('replicas').children.length === 3 && at('replicas').textContent.includes('leader')");
+            tab.await("at('shown').textContent === '1 group'");
+            tab.await(CLICK_FIRST_GROUP, name -> assertThat(name).isEqualTo("customer-59"));
+            tab.await("at('replicas').children.length === 3 && at('replicas').textContent.includes('leader')");
         }
     }
 }

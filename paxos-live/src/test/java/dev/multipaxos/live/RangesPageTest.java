@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -58,9 +59,9 @@ class RangesPageTest {
 
     private static Browser.Tab open(Browser browser, RangesPage page, int width, String heading) {
         Browser.Tab tab = browser.open(page.address(), width, false);
-        Cluster.await(
-                TIMEOUT,
-                () -> tab.value("document.querySelector('h1')?.textContent").equals(heading));
+        tab.await(
+                "document.querySelector('h1')?.textContent",
+                text -> assertThat(text).isEqualTo(heading));
         assertThat(Integer.parseInt(tab.value("document.documentElement.scrollWidth")))
                 .isLessThanOrEqualTo(width);
         return tab;
@@ -102,6 +103,7 @@ class RangesPageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_browser_shows_up_to_a_thousand_ranges_and_renders_keys_as_text() throws IOException {
         Optional<Path> program = Browser.program();
         assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
@@ -121,8 +123,9 @@ class RangesPageTest {
 
             for (int width : new int[] {1280, 390}) {
                 Browser.Tab tab = open(browser, many, width, "1,000 ranges on 5 hosts");
-                assertThat(tab.value("at('trouble').textContent"))
-                        .contains("1 range does not answer", "1 range has no leader");
+                tab.await(
+                        "at('trouble').textContent",
+                        text -> assertThat(text).contains("1 range does not answer", "1 range has no leader"));
                 assertThat(tab.value("document.querySelectorAll('#map .silent').length"))
                         .isEqualTo("2");
                 assertThat(tab.value("document.querySelectorAll('#map .transferring').length"))
