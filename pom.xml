@@ -30,7 +30,7 @@
     <url>https://multipaxos.invalid/multipaxos.git</url>
   </scm>
 
-  <!-- Modules that are ready start in this order. The slow ones come early, so that both threads stay busy to the end. -->
+  <!-- Modules that are ready start in this order. The slow ones come early, so that all threads stay busy to the end. -->
   <modules>
     <module>paxos-bom</module>
     <module>paxos-core</module>
@@ -56,6 +56,7 @@
     <module>examples/metadata</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>
+    <module>testing/slowest-tests</module>
   </modules>
 
   <properties>
@@ -65,7 +66,6 @@
     <!-- Failsafe ignores -DskipTests, so skipITs follows it here. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <errorprone.argument>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:JavaLangClash:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
     <!-- The profile "all" adds the tests that the default build leaves out, and "nightly" measures coverage. -->
     <oldest-libraries.phase>none</oldest-libraries.phase>
     <planted-bugs.phase>none</planted-bugs.phase>
@@ -78,16 +78,13 @@
       DifferingCopiesTest, DiskFaultsTest, ExplorerTest, FullDiskDayTest, HostSimulationTest, HostedRangesTest,
       HostPlacementSearchTest, ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
     </searches>
-    <!-- Other tests that only the profile "all" runs. They start processes, try many inputs, or encrypt much data. -->
-    <test.slow>
-      FoundingSchedulesTest, StorageBoundariesTest,
-      PlantedAnomaliesTest, RandomHistoriesTest, **/testkit/ledger/LedgerTest.java,
-      DeterminismTest, ExitTest, FaultyNetworkTest, ForeignStateTest, FullHeapTest, RangeReplicasTest,
-      RealNodesLeakTest, TlsTransportContractTest,
-      DifferentialTest, RandomValuesTest, SimulatedSqlTest,
-      RocksRangesTest, HostDrillIT
-    </test.slow>
-    <test.excludes>**/*$*, PlantedBugsTest, ${searches}, ${test.slow}</test.excludes>
+    <!-- The default build leaves out the tests with the tag "slow", and runs those with the tag "scaled" with fewer iterations. -->
+    <excludedGroups>slow</excludedGroups>
+    <test.quick>true</test.quick>
+    <!-- Selects tests by tag, without affecting the executions that the profile "all" adds. -->
+    <test.tags/>
+    <!-- The output of each test class goes to a file beside its report. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->
     <test.leaks>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</test.leaks>
     <!-- Huge pages save page faults, which are expensive in virtual machines. Only Linux has this option. -->
@@ -100,7 +97,8 @@
     <test.priorities>-XX:ThreadPriorityPolicy=1 -XX:-PrintWarnings</test.priorities>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
-    <examples.processes>**/HelloCounterIT.java</examples.processes>
+    <!-- The integration tests, which start processes. The profile "all" runs all of them. -->
+    <test.processes>HelloCounterIT, ArchiveIT</test.processes>
     <jacoco.skip>true</jacoco.skip>
     <argLine/>
     <!-- A module that is not published is not installed either. -->
@@ -136,8 +134,6 @@
     <junit.version>5.14.4</junit.version>
 
     <!-- Static checks -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
   </properties>
 
@@ -336,22 +332,7 @@
               <arg>-Xlint:all,-processing,-requires-automatic</arg>
               <!-- Otherwise the JVM generates classes for each string concatenation, which slows down startup. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>${errorprone.argument}</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
         <plugin>
@@ -359,14 +340,24 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- One JVM computes while the other waits. -->
-            <forkCount>2</forkCount>
             <argLine>@{argLine} ${test.jvm} ${test.reads}</argLine>
             <excludes>
-              <exclude>${test.excludes}</exclude>
+              <!-- The planted bugs and the searches have their own executions. -->
+              <exclude>**/*$*, PlantedBugsTest, ${searches}</exclude>
             </excludes>
+            <!-- The tests of a module share one JVM, so their order must be the same on every machine. -->
+            <runOrder>alphabetical</runOrder>
+            <systemPropertyVariables>
+              <test.quick>${test.quick}</test.quick>
+            </systemPropertyVariables>
           </configuration>
           <executions>
+            <execution>
+              <id>default-test</id>
+              <configuration>
+                <groups>${test.tags}</groups>
+              </configuration>
+            </execution>
             <execution>
               <id>searches</id>
               <phase>${searches.phase}</phase>
@@ -443,6 +434,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
+          <configuration>
+            <includes>
+              <include>${test.processes}</include>
+            </includes>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -527,10 +523,12 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.11.0</version>
+        <!-- The root formats all sources, including those of the modules that do not inherit from it. -->
+        <inherited>false</inherited>
         <configuration>
           <java>
             <includes>
-              <include>src/*/java/**/*.java</include>
+              <include>**/src/*/java/**/*.java</include>
             </includes>
             <!-- This step also sorts the imports and removes the unused ones. -->
             <palantirJavaFormat>
@@ -538,14 +536,6 @@
             </palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.jacoco</groupId>
@@ -625,19 +615,16 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests also skips Error Prone and the formatter, which take most of its time. -->
-      <id>unchecked</id>
+      <!-- -Dlint checks the format, and compiles all code again with Error Prone and NullAway. -->
+      <id>lint</id>
       <activation>
         <property>
-          <name>skipTests</name>
-          <value>true</value>
+          <name>lint</name>
         </property>
       </activation>
-      <properties>
-        <!-- javac ignores this option. -->
-        <errorprone.argument>-XDunchecked</errorprone.argument>
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
+      <modules>
+        <module>testing/lint</module>
+      </modules>
       <build>
         <pluginManagement>
           <plugins>
@@ -645,29 +632,21 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <!-- The compiler creates this directory, which activates the profile "recheck" in the next build. -->
-                <generatedSourcesDirectory>${project.build.directory}/unchecked</generatedSourcesDirectory>
+                <compilerId>lint</compilerId>
               </configuration>
+              <dependencies>
+                <dependency>
+                  <groupId>dev.multipaxos</groupId>
+                  <artifactId>paxos-lint</artifactId>
+                  <version>${project.version}</version>
+                </dependency>
+              </dependencies>
             </plugin>
           </plugins>
         </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- Deletes the classes of an unchecked build, so that a build with tests compiles them with Error Prone. -->
-      <id>recheck</id>
-      <activation>
-        <property>
-          <name>skipTests</name>
-          <value>!true</value>
-        </property>
-        <file>
-          <exists>${basedir}/target/unchecked</exists>
-        </file>
-      </activation>
-      <build>
         <plugins>
           <plugin>
+            <!-- Deletes the classes that were compiled without the checks. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-clean-plugin</artifactId>
             <executions>
@@ -677,15 +656,44 @@
                 <goals>
                   <goal>clean</goal>
                 </goals>
-                <configuration>
-                  <!-- A build that compiles nothing would otherwise package empty jars. -->
-                  <skip>${maven.main.skip}</skip>
-                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
               </execution>
             </executions>
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Adds the benchmarks that compare the library with other systems. -->
+      <id>comparisons</id>
+      <modules>
+        <module>benchmarks/peers</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs in full. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+        <test.quick>false</test.quick>
+      </properties>
     </profile>
     <profile>
       <!-- Adds the searches, the other slow tests, the planted bugs, the JDBC frameworks, and the run with the oldest libraries. -->
@@ -697,9 +705,9 @@
         <oldest-libraries.phase>test</oldest-libraries.phase>
         <planted-bugs.phase>test</planted-bugs.phase>
         <searches.phase>test</searches.phase>
-        <!-- The planted bugs and the searches have their own executions. -->
-        <test.excludes>**/*$*, PlantedBugsTest, ${searches}</test.excludes>
-        <examples.processes>**/*IT.java</examples.processes>
+        <excludedGroups/>
+        <test.quick>false</test.quick>
+        <test.processes>**/*IT.java</test.processes>
       </properties>
     </profile>
     <profile>

@@ -153,9 +153,6 @@
         <configuration>
           <!-- The optimizing compiler would take CPU time from the processes under test. -->
           <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m</argLine>
-          <includes>
-            <include>${examples.processes}</include>
-          </includes>
         </configuration>
         <executions>
           <execution>

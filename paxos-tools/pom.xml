@@ -155,9 +155,6 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
-          <excludes>
-            <exclude>${test.excludes}</exclude>
-          </excludes>
         </configuration>
         <executions>
           <execution>

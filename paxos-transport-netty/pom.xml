@@ -97,8 +97,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Most of these tests wait for sockets and timeouts. -->
-          <forkCount>3</forkCount>
           <systemPropertyVariables>
             <netty.version>${netty.version}</netty.version>
           </systemPropertyVariables>

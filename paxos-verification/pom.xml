@@ -68,10 +68,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- Many of these tests wait for elections and timeouts. -->
-          <forkCount>4</forkCount>
-        </configuration>
         <executions>
           <execution>
             <!-- Runs in one JVM, which uses all processors. Each bug has its own classes, which run too briefly for the optimizing compiler. -->
@@ -81,7 +77,6 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <forkCount>1</forkCount>
               <!-- The other executions verify the bytecode, which this one would verify again for each bug. -->
               <argLine>@{argLine} ${test.heap} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.priorities} -XX:JavaPriority1_To_OSPriority=10 -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
               <includes>

@@ -11,7 +11,7 @@ set -eu
 cd "$(dirname "$0")"
 case "${1:-}" in
     build) shift
-        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -Dspotless.check.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb -am install)
+        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb -am install)
         exec mvn -q -B package "$@" ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
     publish) # measures all figures of docs/performance.md; the machine must be otherwise idle

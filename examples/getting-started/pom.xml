@@ -117,6 +117,7 @@
         <maven.install.skip>true</maven.install.skip>
         <skipTests>false</skipTests>
         <skipITs>true</skipITs>
+        <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <!-- The tests end before the optimizing compiler pays for its work. -->
         <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
       </properties>
@@ -130,17 +131,7 @@
               <failOnWarning>true</failOnWarning>
               <compilerArgs>
                 <arg>-Xlint:all,-processing</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>2.42.0</version>
-                </path>
-              </annotationProcessorPaths>
             </configuration>
           </plugin>
           <plugin>
@@ -156,25 +147,48 @@
               </execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The project's static checks. See the profile of the same name in the root POM. -->
+      <id>lint</id>
+      <activation>
+        <property>
+          <name>lint</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerId>lint</compilerId>
+              </configuration>
+              <dependencies>
+                <dependency>
+                  <groupId>dev.multipaxos</groupId>
+                  <artifactId>paxos-lint</artifactId>
+                  <version>0.1.0-SNAPSHOT</version>
+                </dependency>
+              </dependencies>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
           <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/*/java/**/*.java</include>
-                </includes>
-                <palantirJavaFormat>
-                  <version>2.103.0</version>
-                </palantirJavaFormat>
-              </java>
-            </configuration>
+            <!-- Deletes the classes that were compiled without the checks. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <version>3.5.0</version>
             <executions>
               <execution>
-                <phase>verify</phase>
+                <id>recheck</id>
+                <phase>validate</phase>
                 <goals>
-                  <goal>check</goal>
+                  <goal>clean</goal>
                 </goals>
               </execution>
             </executions>

@@ -1,0 +1,9 @@
+<component-set>
+  <components>
+    <component>
+      <role>org.codehaus.plexus.compiler.Compiler</role>
+      <role-hint>lint</role-hint>
+      <implementation>dev.multipaxos.lint.LintCompiler</implementation>
+    </component>
+  </components>
+</component-set>
