@@ -20,8 +20,9 @@ final class Compaction {
      * @param owedFrom the last slot before the range that is missing from this node's disk. The slots in that range are
      *     fetched from other members and applied, but are not stored
      * @param owedUpTo the last slot of the missing range; 0 if there is no such range or a snapshot now covers it
+     * @param owesReport whether the leader may not know that this node holds the cleared prefix
      */
-    record State(List<Long> holds, long clearedUpTo, int countdown, long owedFrom, long owedUpTo)
+    record State(List<Long> holds, long clearedUpTo, int countdown, long owedFrom, long owedUpTo, boolean owesReport)
             implements ReplicaState.Part {}
 
     private final int self;
@@ -34,6 +35,7 @@ final class Compaction {
     private int countdown;
     private long owedFrom; // The disk has lost the slots in (owedFrom, owedUpTo]. They are fetched from other members.
     private long owedUpTo;
+    private boolean owesReport; // The current leader has not yet cleared the prefix that an earlier leader cleared.
 
     Compaction(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
         this.self = self;
@@ -67,6 +69,7 @@ final class Compaction {
         countdown = parameters.heartbeatTicks();
         long executed = learner.executed();
         if (executed == clearedUpTo
+                && !owesReport
                 && executed <= holdsOf(self)
                 && members.register().isSettled()) {
             return;
@@ -75,6 +78,14 @@ final class Compaction {
         if (leader != 0 && leader != self) {
             effects.send(leader, new Holds(durable(executed)));
         }
+    }
+
+    /**
+     * Resumes the reports for a new leader, which may have missed the news that the previous leader cleared a prefix.
+     * Without a report from every member, the new leader would keep that prefix in memory while the group is idle.
+     */
+    void onNewLeader() {
+        owesReport = clearedUpTo > 0;
     }
 
     /**
@@ -163,6 +174,7 @@ final class Compaction {
      * marked as cleared and are evicted.
      */
     void onCleared(long upTo) {
+        owesReport &= upTo < clearedUpTo;
         clearedUpTo = Math.max(clearedUpTo, Math.min(upTo, learner.executed()));
         drop();
     }
@@ -212,7 +224,7 @@ final class Compaction {
     }
 
     State state() {
-        return new State(holds.toList(), clearedUpTo, countdown, owedFrom, owedUpTo);
+        return new State(holds.toList(), clearedUpTo, countdown, owedFrom, owedUpTo, owesReport);
     }
 
     void restore(State state) {
@@ -221,5 +233,6 @@ final class Compaction {
         countdown = state.countdown();
         owedFrom = state.owedFrom();
         owedUpTo = state.owedUpTo();
+        owesReport = state.owesReport();
     }
 }

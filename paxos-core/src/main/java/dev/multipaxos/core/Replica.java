@@ -480,6 +480,9 @@ public final class Replica {
 
         private void onLeader(int from, Ballot ballot, long chosenUpTo, Effects effects) {
             campaign.stepDownBelow(ballot, effects);
+            if (election.leaderBallot().isBelow(ballot)) {
+                compaction.onNewLeader();
+            }
             election.onLeader(ballot);
             catchUp.note(from, chosenUpTo);
         }
