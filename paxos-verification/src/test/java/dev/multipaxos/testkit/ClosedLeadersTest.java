@@ -31,6 +31,10 @@ class ClosedLeadersTest {
         return SteadyLeader.start(new Cluster(3));
     }
 
+    private static void awaitBothPeers(PaxosNode<?, ?> node) {
+        Cluster.await(() -> node.status().peers().connected().size() == 2);
+    }
+
     @Test
     void leadership_is_transferred_to_the_target_no_matter_which_member_gets_the_request() {
         ConcurrentLinkedQueue<Integer> reportedLeaders = new ConcurrentLinkedQueue<>();
@@ -66,12 +70,10 @@ class ClosedLeadersTest {
             cluster.timing = cluster.timing.withElectionTimeout(Duration.ofMinutes(10));
             for (int id = 2; id <= 3; id++) {
                 cluster.node(id).close();
-                cluster.start(id).propose(1L).join();
+                awaitBothPeers(cluster.start(id)); // The transport drops a command that is forwarded earlier.
+                cluster.node(id).propose(1L).join();
             }
-            for (int id = 2; id <= 3; id++) {
-                PaxosNode<Long, Long> follower = cluster.node(id);
-                Cluster.await(() -> follower.status().peers().connected().size() == 2);
-            }
+            awaitBothPeers(cluster.node(2));
 
             requireNonNull(cluster.transports.get(SteadyLeader.LEADER)).close();
 
