@@ -347,6 +347,10 @@
             </excludes>
             <!-- The tests of a module share one JVM, so their order must be the same on every machine. -->
             <runOrder>alphabetical</runOrder>
+            <environmentVariables>
+              <!-- Some tests expect the operating system's error messages in English. -->
+              <LANGUAGE>en</LANGUAGE>
+            </environmentVariables>
             <systemPropertyVariables>
               <test.quick>${test.quick}</test.quick>
             </systemPropertyVariables>

@@ -118,8 +118,9 @@
         <skipTests>false</skipTests>
         <skipITs>true</skipITs>
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+        <fewer.seeds>-Dmultipaxos.simulation.seeds=2</fewer.seeds>
         <!-- The tests end before the optimizing compiler pays for its work. -->
-        <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+        <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${fewer.seeds}</argLine>
       </properties>
       <build>
         <plugins>
@@ -197,10 +198,11 @@
       </build>
     </profile>
     <profile>
-      <!-- Also runs the test that starts processes. -->
+      <!-- Runs all seeds, and the test that starts processes. -->
       <id>all</id>
       <properties>
         <skipITs>${skipTests}</skipITs>
+        <fewer.seeds/>
       </properties>
     </profile>
   </profiles>

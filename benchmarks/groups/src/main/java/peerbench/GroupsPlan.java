@@ -43,7 +43,8 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
                 String[] setting = word.substring(2).split("=", 2);
                 require(
                         setting.length == 2 && DEFAULTS.containsKey(setting[0]),
-                        word + " is not a valid setting. The settings and their defaults are: " + new TreeMap<>(DEFAULTS));
+                        word + " is not a valid setting. The settings and their defaults are: "
+                                + new TreeMap<>(DEFAULTS));
                 settings.put(setting[0], setting[1].strip());
             } else {
                 systems.add(word);

@@ -123,7 +123,8 @@ final class EtcdBank implements Bank {
 
     private static RequestOp get(int account) {
         return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder().setKey(bytes(account)).setSerializable(true))
+                .setRequestRange(
+                        RangeRequest.newBuilder().setKey(bytes(account)).setSerializable(true))
                 .build();
     }
 

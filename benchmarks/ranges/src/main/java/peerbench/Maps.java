@@ -37,7 +37,8 @@ public final class Maps implements Comparison {
     @Override
     public Bank bank(String system, Map<String, String> options, Path folder) {
         return switch (system) {
-            case "paxos-ranges" -> new RangesBank(folder, ranges(options.remove("ranges")), Comparison.flag(options, "disk"));
+            case "paxos-ranges" ->
+                new RangesBank(folder, ranges(options.remove("ranges")), Comparison.flag(options, "disk"));
             case "etcd" -> new EtcdBank(folder);
             case "ignite" -> new IgniteBank(folder);
             case "galera" -> new GaleraBank(folder, Comparison.flag(options, "spread"));

@@ -1,7 +1,7 @@
 package peerbench;
 
-import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.Codec;
+import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.Table;
@@ -41,7 +41,7 @@ final class RangesBank implements Bank {
     public void open(int accounts, long balance, int clients) throws Exception {
         List<String> founders = List.of(PaxosSqlBank.founders());
         for (int id = 1; id <= founders.size(); id++) {
-            List<String> words = 
+            List<String> words =
                     new ArrayList<>(List.of(folder.toString(), Integer.toString(id), Boolean.toString(isOnDisk)));
             words.addAll(founders);
             nodes.add(Server.java(folder, List.of(Maps.HEAP), RangesNode.class, words));

@@ -1,9 +1,9 @@
 package peerbench;
 
-import dev.multipaxos.rocksdb.RocksRangeStore;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.rocksdb.RocksRangeStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
@@ -27,7 +27,8 @@ final class RangesNode {
                 .member(id, Membership.of(Arrays.copyOfRange(words, 3, words.length)));
         // The benchmark compares fixed numbers of ranges, so the thresholds are set high enough to prevent automatic
         // splits.
-        RangeServer.Builder builder = RangeServer.on(host).splitBytes(1L << 30).splitLoad(1_000_000, Duration.ofHours(1));
+        RangeServer.Builder builder =
+                RangeServer.on(host).splitBytes(1L << 30).splitLoad(1_000_000, Duration.ofHours(1));
         if (Boolean.parseBoolean(words[2])) {
             builder.store(RocksRangeStore.at(Path.of(words[0], "store" + id)));
         }

@@ -89,8 +89,8 @@ final class Server {
                 return file.toRealPath();
             }
         }
-        throw new IOException(
-                "program " + name + " is not on the PATH; see README.md for the packages to install and their locations");
+        throw new IOException("program " + name
+                + " is not on the PATH; see README.md for the packages to install and their locations");
     }
 
     /** Returns a free port on 127.0.0.1. */

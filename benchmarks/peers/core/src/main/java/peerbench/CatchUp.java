@@ -24,7 +24,8 @@ final class CatchUp extends Measurement {
             cluster.start(60);
             Proc leader = cluster.leader(10);
             if (variant.oneProcess() || !leader.isWorker() || executed(leader) < 0) {
-                System.out.println("LEFT OUT " + variant.text() + ": needs a follower that can be killed and that reports its executed commands");
+                System.out.println("LEFT OUT " + variant.text()
+                        + ": needs a follower that can be killed and that reports its executed commands");
                 return;
             }
             int rate = (int) settings.number("rate", 25_000);

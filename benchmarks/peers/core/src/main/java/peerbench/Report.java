@@ -90,8 +90,8 @@ final class Report {
         String system = other.contains("cds=true") ? "paxos:cds=true" : "paxos";
         String own = other.endsWith("@embedded") ? system + "@embedded" : system;
         double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
-        String ratio = format(
-                "**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
+        String ratio =
+                format("**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
         table.add(row(title, "`" + other.split("[:@]")[0] + "`", ratio, target));
     }
 
@@ -145,8 +145,8 @@ final class Report {
     }
 
     private List<String> profile() throws IOException {
-        List<String> table = header(
-                "load", "system", "I/O", "journal", "preallocation", "apply", "JIT", "GC", "kernel");
+        List<String> table =
+                header("load", "system", "I/O", "journal", "preallocation", "apply", "JIT", "GC", "kernel");
         for (String[] load : new String[][] {
             {"writes, remote", "remote", "w512", ""},
             {"writes, embedded", "embedded", "w512", "@embedded"},

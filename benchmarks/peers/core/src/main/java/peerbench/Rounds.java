@@ -16,7 +16,8 @@ record Rounds(List<Map<String, String>> rows) {
         Results results = new Results();
         results.read(file);
         List<Map<String, String>> rows = results.rows.stream()
-                .filter(row -> row.get("variant").equals(variant) && row.get("step").equals(step))
+                .filter(row ->
+                        row.get("variant").equals(variant) && row.get("step").equals(step))
                 .toList();
         if (rows.isEmpty()) {
             throw new IOException(file + " has no result of " + variant + " for the step " + step);

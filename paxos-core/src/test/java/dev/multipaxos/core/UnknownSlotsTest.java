@@ -220,6 +220,7 @@ class UnknownSlotsTest {
 
     @Test
     @Tag("long")
+    @Tag("slow")
     void three_thousand_lost_slots_with_votes_between_them_are_all_reported() throws WireException {
         List<Unknown> lost = new ArrayList<>();
         List<Entry> votes = new ArrayList<>();

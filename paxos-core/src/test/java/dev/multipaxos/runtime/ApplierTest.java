@@ -107,6 +107,7 @@ class ApplierTest {
 
     @Test
     @Tag("long")
+    @Tag("slow")
     void expired_reads_that_wait_for_a_slot_are_discarded() throws Exception {
         thread.start();
         for (int i = 0; i < 100_000; i++) {

@@ -51,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the crash recovery and replay of state machines that have their own store (database). */
+@Tag("scaled")
 class DurableStateMachineTest {
 
     private static final SessionRules RULES = new SessionRules(5_000, 64, 12, 1_000);
@@ -210,7 +211,8 @@ class DurableStateMachineTest {
     @Tag("long")
     void every_command_takes_effect_exactly_once_despite_crashes_at_random_slots(@TempDir Path directory)
             throws IOException {
-        for (long seed = 1; seed <= 40; seed++) {
+        int seeds = Boolean.getBoolean("test.quick") ? 8 : 40;
+        for (long seed = 1; seed <= seeds; seed++) {
             List<Value> log = log(seed);
             SplittableRandom random = new SplittableRandom(-seed);
             FileCounter steady = new FileCounter(directory.resolve("steady-" + seed), 1_000);

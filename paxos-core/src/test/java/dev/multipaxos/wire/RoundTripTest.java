@@ -14,10 +14,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("scaled")
 class RoundTripTest {
 
     static List<Format> formats() {
@@ -27,7 +29,8 @@ class RoundTripTest {
     @ParameterizedTest
     @MethodSource("formats")
     void decoding_returns_the_encoded_object(Format format) throws WireException {
-        for (long seed = 1; seed <= 2_000; seed++) {
+        int seeds = Boolean.getBoolean("test.quick") ? 200 : 2_000;
+        for (long seed = 1; seed <= seeds; seed++) {
             Object original = format.sample().apply(new Samples(seed));
             Bytes encoded = format.encode().apply(original);
 

@@ -26,7 +26,6 @@ class HostPageTest {
     private static final String CLICK_FIRST_GROUP =
             "(button => (button.click(), button.textContent))(document.querySelector('#groups button'))";
 
-
     private static final String MARKUP = "<b id=\"injected\">ä&group=x+%</b>";
     private static final ObjectMapper JSON = new ObjectMapper();
 

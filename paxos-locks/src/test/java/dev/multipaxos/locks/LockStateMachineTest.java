@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LockStateMachineTest {
@@ -147,6 +148,7 @@ class LockStateMachineTest {
     }
 
     @ClusterTest(seeds = 5)
+    @Tag("slow")
     void all_replicas_agree_under_faults(ClusterSimulation cluster) {
         cluster.run(new Workload<byte[], byte[]>() {
             @Override

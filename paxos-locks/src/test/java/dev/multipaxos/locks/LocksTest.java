@@ -45,6 +45,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +182,7 @@ class LocksTest {
     }
 
     @Test
+    @Tag("slow")
     void locks_share_a_rocksdb_store() throws Exception {
         checkSharing(() -> new Shop.Stored(data.resolve("rocks")));
     }
@@ -380,6 +382,7 @@ class LocksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_holder_on_a_partitioned_leader_never_overlaps_with_its_successor_in_real_time() throws Exception {
         LocalNetwork network = new LocalNetwork(1);
         List<PaxosNode<byte[], byte[]>> nodes = new ArrayList<>();

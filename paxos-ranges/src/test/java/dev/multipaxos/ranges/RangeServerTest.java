@@ -9,6 +9,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,8 +34,9 @@ class RangeServerTest {
     private Path directory;
 
     @Test
+    @Tag("slow")
     void a_server_whose_host_bootstraps_automatically_stores_and_splits() {
-        String address = Servers.freeAddresses(1).get(0);
+        String address = Ports.freeAddresses(1).get(0);
         PaxosHost.Builder host = PaxosHost.builder()
                 .cluster("ranges", List.of(address), address)
                 .storage(FileStorage.at(directory).withSegmentBytes(4 << 20))
@@ -51,6 +54,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void ranges_split_and_merge_under_load_and_no_call_fails() {
         try (Servers servers = new Servers(directory)) {
             Table<String, Long> accounts = servers.numbers("accounts");
@@ -95,6 +99,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void transactions_continue_while_hosts_restart_and_one_is_replaced() {
         try (Servers servers = new Servers(directory);
                 Transfers transfers = new Transfers(servers)) {
@@ -122,6 +127,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void a_large_range_splits_automatically_and_keeps_all_data_across_a_restart() {
         try (Servers servers =
                 new Servers(directory, host -> RangeServer.on(host).splitBytes(1 << 20))) {
@@ -152,6 +158,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void busy_ranges_split_and_idle_ranges_merge_except_at_a_manual_split_point() {
         try (Servers servers = new Servers(
                 directory,
@@ -166,6 +173,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void with_a_clock_bound_a_view_sees_every_write_acknowledged_to_another_client() {
         try (Servers servers = new Servers(
                         directory, host -> RangeServer.on(host).clock(IntervalClock.assumed(Duration.ofMillis(5))));
@@ -182,6 +190,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void a_split_beyond_the_group_limit_is_cancelled_so_that_a_merge_can_free_a_group() {
         try (Servers servers = new Servers(directory, host -> RangeServer.on(host.groupsMax(3)))) {
             Table<String, Long> table = servers.numbers("t");
@@ -195,6 +204,7 @@ class RangeServerTest {
     }
 
     @Test
+    @Tag("slow")
     void a_removed_first_range_is_not_recreated_empty_after_a_restart() {
         try (Servers servers = new Servers(directory)) {
             Table<String, Long> table = servers.numbers("t");
@@ -214,7 +224,7 @@ class RangeServerTest {
     @Test
     void a_host_whose_value_limit_is_too_small_for_a_transaction_is_refused() {
         RangeServer.Builder builder = RangeServer.on(PaxosHost.builder()
-                .member(1, Membership.of("1=" + Servers.freeAddresses(1).get(0)))
+                .member(1, Membership.of("1=" + Ports.freeAddresses(1).get(0)))
                 .storage(FileStorage.at(directory))
                 .transport(NettyTransport.tcp())
                 .limits(Limits.defaults().withBatchBytes(64 << 10).withValueBytes(128 << 10)));

@@ -8,6 +8,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.ranges.backup.BackupWriter;
 import dev.multipaxos.ranges.client.BackupPins;
 import dev.multipaxos.ranges.proto.BackupProto.Chunk;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +39,7 @@ class RangesBackupTest {
         final Ranges client;
 
         SingleHost(Path directory) {
-            String address = Servers.freeAddresses(1).get(0);
+            String address = Ports.freeAddresses(1).get(0);
             server = RangeServer.on(PaxosHost.builder()
                             .member(1, Membership.of("1=" + address))
                             .storage(FileStorage.at(directory.resolve("single")).withSegmentBytes(4 << 20))
@@ -81,6 +83,7 @@ class RangesBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_under_load_survives_a_split_a_merge_and_a_failover(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("backup");
         RangesBackup backup;
@@ -114,6 +117,7 @@ class RangesBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_keeps_more_old_versions_than_a_view_even_across_a_split(@TempDir Path directory) throws IOException {
         try (SingleHost host = new SingleHost(directory)) {
             Table<String, String> texts = texts(host.client);

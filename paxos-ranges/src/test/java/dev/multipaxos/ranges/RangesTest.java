@@ -23,6 +23,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -113,6 +114,7 @@ class RangesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transaction_that_always_conflicts_fails_with_an_error_that_names_the_conflicting_key() {
         try (Ranges hasty = servers.client().deadline(Duration.ofSeconds(2)).start()) {
             Table<String, Long> own = hasty.table("loses", Codec.utf8(), Codec.int64());
@@ -204,6 +206,7 @@ class RangesTest {
     }
 
     @Test
+    @Tag("slow")
     void threads_that_contend_for_keys_in_two_ranges_all_commit() {
         Table<String, Long> low = servers.numbers("fight");
         Table<String, Long> high = servers.numbers("too");

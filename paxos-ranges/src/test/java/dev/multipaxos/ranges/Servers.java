@@ -7,15 +7,11 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Retention;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,7 +29,7 @@ final class Servers implements AutoCloseable {
 
     private final Path directory;
     private final Function<PaxosHost.Builder, RangeServer.Builder> settings;
-    private final List<String> addresses = freeAddresses(4);
+    private final List<String> addresses = Ports.freeAddresses(4);
     private final Map<Integer, RangeServer> running = new TreeMap<>();
 
     Servers(Path directory) {
@@ -45,23 +41,6 @@ final class Servers implements AutoCloseable {
         this.settings = settings;
         start(1, 2, 3);
         client = client().start();
-    }
-
-    static List<String> freeAddresses(int count) {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            while (sockets.size() < count) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return sockets.stream()
-                .map(socket -> "127.0.0.1:" + socket.getLocalPort())
-                .toList();
     }
 
     Ranges.Builder client() {

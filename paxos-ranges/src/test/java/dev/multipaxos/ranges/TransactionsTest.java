@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,6 +160,7 @@ class TransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void asynchronous_transactions_on_one_key_all_commit_once() {
         Table<String, Long> table = servers.numbers("sequence");
         List<CompletableFuture<Long>> numbers = IntStream.range(0, 50)
@@ -223,6 +225,7 @@ class TransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_full_heap_refuses_new_data_until_data_is_deleted(@TempDir Path directory) {
         AtomicInteger started = new AtomicInteger(); // Only one of the three servers has a low limit.
         try (Servers small = new Servers(

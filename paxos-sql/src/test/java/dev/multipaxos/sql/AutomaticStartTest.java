@@ -15,6 +15,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +54,7 @@ class AutomaticStartTest {
 
     @Test
     @SuppressWarnings("try") // The old connection only keeps its client open.
+    @Tag("slow")
     void new_connections_reach_a_recreated_cluster_while_an_old_connection_is_open() throws SQLException {
         String url = "jdbc:multipaxos://" + addresses.get(0);
         SqlDatabase first = startAlone(1);

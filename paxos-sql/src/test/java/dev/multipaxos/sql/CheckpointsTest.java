@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_wal_is_truncated_even_if_a_reader_is_always_open(@TempDir Path directory) throws Exception {
         List<Readers.Reader> open = new CopyOnWriteArrayList<>();
         CrashPoints ending = moment -> {
@@ -90,6 +92,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_wal_shrinks_after_a_large_transaction_without_further_writes(@TempDir Path directory) throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
@@ -101,6 +104,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_wal_shrinks_after_a_large_transaction_was_rolled_back(@TempDir Path directory) throws Exception {
         try (Trio trio = Trio.withStableLeader(directory)) {
             trio.member(1).migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
@@ -139,6 +143,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_open_reader_delays_wal_truncation_but_not_transactions(@TempDir Path directory) throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
@@ -154,6 +159,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void wal_truncation_waits_until_a_large_commit_is_checkpointed(@TempDir Path directory) throws Exception {
         List<LocalMember> running = new CopyOnWriteArrayList<>();
         List<Long> sizes = new CopyOnWriteArrayList<>();

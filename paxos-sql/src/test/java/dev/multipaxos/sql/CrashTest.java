@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -78,6 +79,7 @@ class CrashTest {
     }
 
     @Test
+    @Tag("slow")
     void a_database_of_format_1_recovers_to_the_same_state_after_a_crash_at_any_point() throws IOException {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
             other.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)");
@@ -119,6 +121,7 @@ class CrashTest {
     }
 
     @Test
+    @Tag("slow")
     void a_database_recovers_after_a_crash_in_the_upgrade_a_chunked_batch_or_a_snapshot() throws IOException {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
             other.migrateInFormat1("1", "CREATE TABLE t(id TEXT PRIMARY KEY NOT NULL, v TEXT UNIQUE)");

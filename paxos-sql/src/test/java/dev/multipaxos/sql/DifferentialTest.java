@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dsql.seeds=N} runs N seeds, starting at {@code -Dsql.first=F}. A seed determines the schema, the
  * transactions and the faults, but not how threads interleave. The test with one caller is fully repeatable.
  */
+@Tag("slow")
 class DifferentialTest {
     private static final int SERIAL_TRANSACTIONS = 150;
     private static final int COMMITS_PER_STEP = 8;

@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -51,10 +50,7 @@ class GuideTest {
 
     @Test
     void the_examples_in_the_guide_work(@TempDir Path directory) throws IOException {
-        int port;
-        try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = any.getLocalPort();
-        }
+        int port = Ports.free(1)[0];
         String address = "127.0.0.1:" + port;
         int id = 1;
         Membership members = Membership.of("1=" + address);

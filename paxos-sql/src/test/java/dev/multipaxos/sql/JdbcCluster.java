@@ -5,13 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -19,9 +16,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -46,15 +41,7 @@ final class JdbcCluster implements AutoCloseable {
     }
 
     JdbcCluster(Path directory, int size, Supplier<Transport> transport) {
-        Set<String> free = new HashSet<>();
-        while (free.size() < size) {
-            try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                free.add("127.0.0.1:" + any.getLocalPort());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        addresses.addAll(free);
+        addresses.addAll(Ports.freeAddresses(size));
         Membership members = Membership.of(IntStream.range(0, size)
                 .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
                 .toArray(String[]::new));

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -191,6 +192,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_query_timeout_ends_a_query_and_a_wait_for_the_lock() throws Exception {
         try (Connection holder = cluster.connect(Route.LEADER);
                 Connection reader = cluster.connect(Route.REMOTE);
@@ -240,6 +242,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void connections_and_an_open_transaction_survive_the_loss_of_the_leader(@TempDir Path directory)
             throws SQLException {
         try (JdbcCluster own = new JdbcCluster(directory, 3);

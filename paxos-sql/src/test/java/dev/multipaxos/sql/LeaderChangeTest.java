@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transaction_runs_again_if_the_next_leader_has_changed_what_it_read() {
         try (Trio trio = Trio.withStableLeader(directory)) {
             int leader = leader(trio);
@@ -69,6 +71,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transaction_of_100_mib_reaches_every_member() {
         try (Trio trio = Trio.withStableLeader(directory)) {
             SqlDatabase follower = trio.member(leader(trio) % 3 + 1);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ class LimitsTest {
 
     @ParameterizedTest
     @MethodSource("largeResults")
+    @Tag("slow")
     void a_result_that_would_fill_the_heap_is_rejected(String sql, String message) {
         assertThatThrownBy(() -> member.transact(run -> run.query(sql)))
                 .isInstanceOf(SqlException.Failed.class)
@@ -94,6 +96,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_statement_whose_changed_keys_would_fill_the_heap_is_rolled_back() {
         member.migrate("2", "CREATE TABLE wide(k PRIMARY KEY) WITHOUT ROWID");
         assertThatThrownBy(() -> member.update(

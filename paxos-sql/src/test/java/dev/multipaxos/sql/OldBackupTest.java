@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -37,10 +37,7 @@ class OldBackupTest {
 
     @BeforeEach
     void restore(@TempDir Path directory) throws IOException {
-        Membership members;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            members = Membership.of("1=127.0.0.1:" + socket.getLocalPort());
-        }
+        Membership members = Membership.of("1=" + Ports.freeAddresses(1).get(0));
         try (Restoration backup = Restoration.ofBackup(BACKUP)) {
             backup.restore(1, members, "restored", FileStorage.at(directory.resolve("log")));
         }

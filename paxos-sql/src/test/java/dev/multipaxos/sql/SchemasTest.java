@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ class SchemasTest {
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v > date('now')))",
                 "CREATE TABLE x AS SELECT random(); DROP TABLE x",
             })
+    @Tag("slow")
     void a_schema_that_reads_the_clock_or_random_numbers_works_as_in_sqlite(String script) throws Exception {
         members.migrate("2", script);
         members.run("INSERT INTO x VALUES(1, 1)");

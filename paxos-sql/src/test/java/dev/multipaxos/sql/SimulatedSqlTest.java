@@ -6,11 +6,13 @@ import dev.multipaxos.testkit.junit.ClusterSimulation;
 import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.Fault;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Simulates clusters whose members are killed, lose power or lose their databases. All members must reach the same rows
  * and results.
  */
+@Tag("slow")
 class SimulatedSqlTest {
 
     @ClusterTest(seeds = 2, events = 2_000)

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,10 +26,7 @@ class SqlClientTest {
 
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
-        int port;
-        try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = any.getLocalPort();
-        }
+        int port = Ports.free(1)[0];
         database = SqlDatabase.builder(directory)
                 .member(1, Membership.of("1=127.0.0.1:" + port))
                 .start();
@@ -104,6 +101,7 @@ class SqlClientTest {
     }
 
     @Test
+    @Tag("slow")
     void the_query_method_limits_the_size_of_values_but_the_read_method_does_not() {
         long bytes = Math.min(1_000_000_000, Runtime.getRuntime().maxMemory() / 16) + 1;
         assertThatThrownBy(() -> database.query(Consistency.LOCAL, "SELECT zeroblob(?)", bytes))

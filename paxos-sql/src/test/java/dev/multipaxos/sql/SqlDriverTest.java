@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.ServiceLoader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +142,7 @@ class SqlDriverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_write_without_a_quorum_is_a_connection_failure() throws Exception {
         try (JdbcCluster cluster = new JdbcCluster(directory, 1);
                 Connection connection = awaitConnection(cluster, "timeout=1s")) {
@@ -185,6 +187,7 @@ class SqlDriverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_tls_cluster_accepts_pem_files_and_key_stores() throws Exception {
         createCertificates();
         Tls tls =

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -177,6 +178,7 @@ class KeyRotationTest {
     }
 
     @Test
+    @Tag("slow")
     void the_snapshot_survives_a_power_loss_at_any_step_of_a_key_rotation_and_the_rotation_can_be_repeated()
             throws Exception {
         SplittableRandom random = new SplittableRandom(1);

@@ -22,11 +22,13 @@ import org.junit.jupiter.api.Test;
  * disk operation, which may be during startup.
  */
 @Tag("long")
+@Tag("scaled")
 class ManyCrashesTest {
 
     @Test
     void synced_records_survive_any_sequence_of_crashes() throws Exception {
-        for (long seed = 1; seed <= 150; seed++) {
+        int seeds = Boolean.getBoolean("test.quick") ? 30 : 150;
+        for (long seed = 1; seed <= seeds; seed++) {
             new History(seed).run(12);
         }
     }

@@ -246,7 +246,9 @@ class RealDiskTest {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
-                        System.getProperty("jdk.module.path", "") + File.pathSeparator + System.getProperty("java.class.path"),
+                        System.getProperty("jdk.module.path", "")
+                                + File.pathSeparator
+                                + System.getProperty("java.class.path"),
                         Holder.class.getName(),
                         temp.resolve("LOCK").toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -313,6 +313,7 @@ class SegmentReuseTest extends SmallSegments {
     @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void a_start_reads_a_bounded_amount_even_if_old_client_data_resembles_batch_headers(boolean wellMade)
             throws Exception {
         int segmentBytes = 4 * 1024 * 1024;

@@ -83,6 +83,7 @@ class UnverifiedSnapshotFilesTest {
 
     @Tag("long")
     @Test
+    @Tag("slow")
     void a_crash_at_any_operation_leaves_the_last_acknowledged_state_or_the_next_one() throws Exception {
         Fixture.start(storage);
         step(() -> {}, new Found(0, 0, false));

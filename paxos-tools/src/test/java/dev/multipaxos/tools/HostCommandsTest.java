@@ -28,6 +28,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -134,6 +135,7 @@ class HostCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void status_snapshot_and_key_rotation_cover_the_hosts_and_their_groups() throws IOException {
         startHosts();
         create(NAME);
@@ -195,6 +197,7 @@ class HostCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_operator_can_transfer_leadership_move_replicas_and_retire_a_host() {
         startHosts();
         IntStream.range(0, 6).forEach(i -> create("g" + i));

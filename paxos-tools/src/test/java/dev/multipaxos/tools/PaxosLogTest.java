@@ -26,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -277,6 +278,7 @@ class PaxosLogTest {
     }
 
     @Test
+    @Tag("slow")
     void a_flipped_bit_in_the_header_of_any_live_file_is_reported() throws IOException {
         SplittableRandom random = new SplittableRandom(7);
         List<Path> segments = segments();

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RangesCommandTest {
 
     @Test
+    @Tag("slow")
     void tables_are_backed_up_verified_and_restored(@TempDir Path directory) throws IOException {
         String address = Ports.freeAddresses(1).get(0);
         String file = directory.resolve("monday.ranges").toString();

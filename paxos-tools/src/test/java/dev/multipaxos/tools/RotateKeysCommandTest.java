@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ class RotateKeysCommandTest {
 
     /** Also checks that a rotation fails if the key file is missing. */
     @Test
+    @Tag("slow")
     void a_rotation_finishes_on_an_idle_member_and_on_a_witness() throws IOException {
         List<String> addresses = Ports.freeAddresses(2);
         String at = addresses.get(0);

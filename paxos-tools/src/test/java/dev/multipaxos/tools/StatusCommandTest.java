@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,7 @@ class StatusCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void a_membership_command_without_a_quorum_gives_up_after_the_timeout() {
         cluster.node(2).close();
         cluster.node(3).close();
@@ -80,8 +82,7 @@ class StatusCommandTest {
         while (result.code() == 1) { // A transfer may time out on a busy machine.
             result = ask("transfer", String.valueOf(other));
         }
-        assertThat(result)
-                .isEqualTo(new CommandOutput(0, "member " + other + " is the leader\n", ""));
+        assertThat(result).isEqualTo(new CommandOutput(0, "member " + other + " is the leader\n", ""));
 
         Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().log().executedSlot() > 0));

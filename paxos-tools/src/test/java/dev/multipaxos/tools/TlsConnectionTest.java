@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,7 @@ class TlsConnectionTest {
     }
 
     @Test
+    @Tag("slow")
     void a_command_verifies_members_by_their_machine_names() throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         CertificateAuthority authority = new CertificateAuthority(files);

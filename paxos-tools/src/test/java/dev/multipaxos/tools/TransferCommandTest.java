@@ -8,6 +8,7 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,6 +29,7 @@ class TransferCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transfer_fails_if_another_member_becomes_the_leader() {
         try (Cluster cluster = new Cluster(3).overTcp()) {
             // The command must reach the follower before the election that replaces the silent leader.

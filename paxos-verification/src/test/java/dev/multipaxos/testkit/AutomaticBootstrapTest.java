@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,7 @@ class AutomaticBootstrapTest {
     }
 
     @Test
+    @Tag("slow")
     void nodes_wait_for_every_address_and_then_run_the_waiting_calls() {
         start(2, 3);
         awaitReason(start(1, 3), "local:3: unreachable");
@@ -143,6 +145,7 @@ class AutomaticBootstrapTest {
      * directories are empty, or a running member has the node's address.
      */
     @Test
+    @Tag("slow")
     void wiped_members_are_replaced_automatically_only_if_they_are_a_minority() {
         bootstrap(3);
         awaitReason(start(9, "meta", addresses(3), "local:2"), "member 2 has this node's address");
@@ -166,6 +169,7 @@ class AutomaticBootstrapTest {
     }
 
     @Test
+    @Tag("slow")
     void two_of_five_initial_members_are_replaced_together_after_all_have_restarted() {
         bootstrap(5);
         List.of(1, 2).forEach(this::wipe);
@@ -176,6 +180,7 @@ class AutomaticBootstrapTest {
 
     /** The cluster grows from one member to three. The first member is then wiped and started with its old list. */
     @Test
+    @Tag("slow")
     void a_wiped_first_member_rejoins_instead_of_bootstrapping_again() {
         bootstrap(1);
         start(2, 3);
@@ -207,6 +212,7 @@ class AutomaticBootstrapTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_with_an_empty_directory_takes_over_the_groups_of_its_predecessor(@TempDir Path directory) {
         List<String> addresses = Ports.freeAddresses(3);
         PaxosHost first = startHost(addresses, 0, directory);

@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -127,6 +128,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_continuous_backup_can_be_restored_to_any_point_in_time() throws Exception {
         Path backups = root.resolve("backups");
         List<Instant> times = new ArrayList<>();
@@ -180,6 +182,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
     void files_older_than_a_full_backup_can_be_deleted() throws Exception {
         Path backups = root.resolve("backups");
         AtomicReference<Throwable> failure = new AtomicReference<>();

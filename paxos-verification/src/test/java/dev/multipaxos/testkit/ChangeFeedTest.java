@@ -48,6 +48,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -144,6 +145,7 @@ class ChangeFeedTest {
     }
 
     @Test
+    @Tag("slow")
     void a_cursor_retains_the_log_up_to_its_limit_and_a_new_member_can_read_that_log() {
         try (Cluster cluster = new Cluster(3).onFiles(directory)) {
             cluster.retention = SHORT;
@@ -219,6 +221,7 @@ class ChangeFeedTest {
     }
 
     @Test
+    @Tag("slow")
     void a_hosted_group_has_a_feed_on_every_host_and_for_clients() {
         GroupType<Counter, Long, Long> type =
                 GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());

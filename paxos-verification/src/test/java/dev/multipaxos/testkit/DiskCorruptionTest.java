@@ -26,6 +26,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -176,6 +177,7 @@ class DiskCorruptionTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_with_an_unreadable_journal_sends_a_snapshot_instead_and_keeps_running() {
         PaxosNode<Long, Long> one = start(cluster, 1);
         PaxosNode<Long, Long> two = start(cluster, 2);

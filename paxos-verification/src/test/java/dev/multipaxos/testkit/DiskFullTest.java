@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -118,6 +119,7 @@ class DiskFullTest {
     }
 
     @Test
+    @Tag("slow")
     void a_follower_with_a_full_disk_accepts_no_values_and_catches_up_when_space_is_freed() {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();

@@ -14,6 +14,7 @@ import dev.multipaxos.storage.StorageKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ class EncryptedMembersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_lagging_member_receives_a_snapshot_from_a_member_with_a_different_key() throws Exception {
         try (Cluster cluster = new Cluster(3)) {
             cluster.retention = SMALL;

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // The test checks only the effects of the callbacks.
+@Tag("slow")
 class ExitTest {
 
     /** The callback that calls {@code System.exit}. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -82,6 +83,7 @@ class ExpiredSessionsTest {
     }
 
     @Test
+    @Tag("slow")
     void over_a_faulty_network_each_command_is_executed_once_or_its_caller_gets_a_failure() throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             run(seed);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
  * restart. A seed selects the faults, but their timing is not deterministic.
  */
 @Timeout(3_000)
+@Tag("slow")
 class FaultyNetworkTest {
 
     private static final int SEEDS = Integer.getInteger("network.seeds", 2);

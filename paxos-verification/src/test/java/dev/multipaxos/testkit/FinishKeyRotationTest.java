@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -248,6 +249,7 @@ class FinishKeyRotationTest {
     }
 
     @Test
+    @Tag("slow")
     void busy_members_and_a_witness_finish_a_rotation_and_restart_without_the_old_key() throws Exception {
         supply(1);
         PaxosNode<String, String> one = start(note(new Note()), 1, THREE, encrypted(1));

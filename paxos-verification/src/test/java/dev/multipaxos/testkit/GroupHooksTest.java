@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,7 @@ class GroupHooksTest {
 
     @ParameterizedTest
     @EnumSource(Way.class)
+    @Tag("slow")
     void admission_ordering_and_leader_tasks_work_across_a_failover(Way way, @TempDir Path directory) {
         boolean isRemote = way == Way.PAXOS_CLIENT || way == Way.HOST_CLIENT;
         try (CalledGroup members = new CalledGroup(way, directory, Gate::new)) {

@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests full backups of hosts and the recovery of hosts, with real threads, files and sockets. */
@@ -96,6 +97,7 @@ class HostBackupTest {
 
     /** The backup is encrypted, and is taken while one host is down. */
     @Test
+    @Tag("slow")
     void every_kind_of_group_is_restored_on_other_hosts() throws IOException {
         create(COUNTER, "plain", 1);
         create(STORED, "stored", 2);
@@ -157,6 +159,7 @@ class HostBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_fails_with_an_error_that_names_the_group_without_a_running_replica() throws IOException {
         create(COUNTER, "healthy", 1);
         createOnlyOn(3, "lonely");
@@ -175,6 +178,7 @@ class HostBackupTest {
      * moment, the counters therefore differ by at most one, and none exceeds a counter that precedes it in that order.
      */
     @Test
+    @Tag("slow")
     void a_backup_of_ranges_under_load_has_the_state_of_one_moment() throws Exception {
         int count = 8;
         List<PaxosGroup<?, Long, Long>> groups = new ArrayList<>();
@@ -251,6 +255,7 @@ class HostBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void the_zones_of_hosts_survive_a_restore_and_a_recovery() throws IOException {
         String[] zones = {"east=1,2", "west=3"};
         old.stopAll();

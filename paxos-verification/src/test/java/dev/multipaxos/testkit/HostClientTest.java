@@ -45,6 +45,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -103,6 +104,7 @@ class HostClientTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_are_executed_once_while_hosts_stop_join_and_retire() {
         hosts.start(1, 2, 3);
         Hosts.all(12, i -> hosts.get(1).create(COUNTER, "g" + i));

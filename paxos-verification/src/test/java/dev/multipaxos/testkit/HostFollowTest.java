@@ -30,6 +30,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests continuous backups of hosts, with real threads, files and sockets. */
@@ -149,6 +150,7 @@ class HostFollowTest {
     }
 
     @Test
+    @Tag("slow")
     void any_time_can_be_restored_while_groups_are_created_and_removed() throws Exception {
         Path all = directory.resolve("all");
         Path single = directory.resolve("single");
@@ -189,6 +191,7 @@ class HostFollowTest {
      * backup, and a time within that gap cannot be restored.
      */
     @Test
+    @Tag("slow")
     void a_backup_that_resumes_after_a_compaction_continues_from_a_snapshot_and_refuses_times_in_the_gap()
             throws Exception {
         Path all = directory.resolve("all");

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +85,7 @@ class HostJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void quiescent_groups_neither_retain_journal_segments_nor_need_snapshot_files() {
         hosts.settings = host -> host.types(LAST);
         hosts.start(1, 2, 3);
@@ -99,6 +101,7 @@ class HostJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_lagging_host_receives_small_and_large_snapshots_and_deletes_them_with_their_group() {
         hosts.settings = host -> host.types(LAST);
         hosts.start(1, 2, 3);
@@ -133,6 +136,7 @@ class HostJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_stopped_group_retains_no_journal_segment_and_resumes_after_the_state_machine_is_fixed() {
         AtomicBoolean fixed = new AtomicBoolean();
         GroupType<Counter, Long, Long> type = GroupType.of(
@@ -161,6 +165,7 @@ class HostJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_snapshot_that_cannot_be_restored_does_not_replace_the_log() {
         GroupType<Counter, Long, Long> type = GroupType.of(
                 "unflushed",

@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class HostMonitoringTest {
     }
 
     @Test
+    @Tag("slow")
     void idle_hosts_are_healthy_and_a_lost_host_is_reported_until_it_has_returned(@TempDir Path directory) {
         try (Hosts hosts = new Hosts(directory)) {
             hosts.start(1, 2, 3);
@@ -147,6 +149,7 @@ class HostMonitoringTest {
     }
 
     @Test
+    @Tag("slow")
     void a_full_disk_makes_the_host_unready_and_is_not_logged_for_each_group() {
         MemoryStorage disk = new MemoryStorage();
         try (PaxosHost host = PaxosHost.builder()

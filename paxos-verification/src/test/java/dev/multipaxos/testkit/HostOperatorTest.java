@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ class HostOperatorTest {
     }
 
     @Test
+    @Tag("slow")
     void the_catalog_and_a_quiescent_group_serve_operator_requests() throws IOException {
         hosts.start(1, 2, 3);
         hosts.get(1)
@@ -89,6 +91,7 @@ class HostOperatorTest {
     }
 
     @Test
+    @Tag("slow")
     void a_group_is_found_through_a_host_without_a_replica_and_after_a_move() throws IOException {
         hosts.start(1, 2, 3);
         // A group is placed only on hosts that are reachable and in the catalog. await() waits until the hosts are
@@ -115,6 +118,7 @@ class HostOperatorTest {
     }
 
     @Test
+    @Tag("slow")
     void many_groups_are_listed_in_pages_and_share_one_connection() throws IOException {
         List<String> names =
                 IntStream.range(0, 300).mapToObj(i -> "%0255d".formatted(i)).toList();

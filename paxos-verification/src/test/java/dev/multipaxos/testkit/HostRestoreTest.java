@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -48,6 +49,7 @@ class HostRestoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_of_format_3_is_restored_and_survives_a_restart() throws IOException {
         assertThat(BackupReport.verify(GOLDEN, null).problems()).isEmpty();
         try (NewHosts fresh = new NewHosts(directory.path(), 1, 2, 3)) {
@@ -130,6 +132,7 @@ class HostRestoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_group_that_is_restored_into_a_running_cluster_serves_nothing_until_it_has_its_data() throws IOException {
         Path copy = Files.copy(FULL, directory.resolve("copy.paxos"));
         try (NewHosts hosts = new NewHosts(directory.path(), 1, 2, 3).startAll();

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -76,6 +77,7 @@ class HostedWatchesAndBookmarksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_quiescent_group_serves_reads_transfers_and_watches_and_becomes_quiescent_again() {
         var group = hosts.get(1).create(COUNTER, "alice").join();
         group.propose(1L).join();

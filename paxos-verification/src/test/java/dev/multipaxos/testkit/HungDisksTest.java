@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -120,6 +121,7 @@ class HungDisksTest {
      * would notice the hung disk, so the leader must transfer leadership itself.
      */
     @Test
+    @Tag("slow")
     void a_leader_whose_disk_hangs_for_long_transfers_leadership_and_reports_the_reason() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -337,6 +338,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("slow")
     void nodes_that_crash_repeatedly_are_never_mistaken_for_stale_copies() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (int kills = 1; kills <= 30; kills++) {

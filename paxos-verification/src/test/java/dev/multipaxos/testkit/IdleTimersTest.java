@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -127,6 +128,7 @@ class IdleTimersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_timer_outlives_a_restart_of_all_members_with_and_without_a_snapshot() throws Exception {
         startAll();
         node(1).propose(2_000L, LONG).join();

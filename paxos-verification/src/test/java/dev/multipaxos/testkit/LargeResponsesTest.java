@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,6 +37,7 @@ class LargeResponsesTest {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
+    @Tag("slow")
     void a_node_responds_to_all_calls(boolean reads) {
         PaxosNode<Long, Long> node = PaxosNode.builder(new Echo(), Codec.int64(), PADDED)
                 .member(1, Membership.of("1=" + address))
@@ -54,6 +56,7 @@ class LargeResponsesTest {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
+    @Tag("slow")
     void groups_that_share_a_connection_respond_to_all_calls(boolean reads) {
         GroupType<Echo, Long, Long> type = GroupType.of("echo", name -> new Echo(), Codec.int64(), PADDED);
         try (PaxosHost host = PaxosHost.builder()

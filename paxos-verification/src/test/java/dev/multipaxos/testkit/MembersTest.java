@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -114,6 +115,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("slow")
     void an_impossible_or_cancelled_change_fails_with_an_explanation() throws Exception {
         SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))

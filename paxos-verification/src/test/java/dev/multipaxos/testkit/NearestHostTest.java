@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -145,6 +146,7 @@ class NearestHostTest {
     }
 
     @Test
+    @Tag("slow")
     void nearest_reads_go_to_the_host_that_responds_first_and_other_requests_to_the_leader() {
         bootstrap();
         far = Set.of(1, 2);
@@ -162,6 +164,7 @@ class NearestHostTest {
     }
 
     @Test
+    @Tag("slow")
     void nearest_reads_continue_after_their_host_stops_and_without_a_majority() {
         bootstrap();
         far = Set.of(2, 3);
@@ -191,6 +194,7 @@ class NearestHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_that_responds_first_to_lookups_but_never_to_reads_is_skipped() {
         bootstrap();
         far = Set.of(1, 2);
@@ -205,6 +209,7 @@ class NearestHostTest {
 
     /** The read's deadline is shorter than the client's retry interval. */
     @Test
+    @Tag("slow")
     void a_read_with_a_short_deadline_fails_over_from_an_unresponsive_host() {
         bootstrap();
         far = Set.of(1, 3);

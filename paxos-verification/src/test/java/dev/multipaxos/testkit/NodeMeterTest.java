@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -172,6 +173,7 @@ class NodeMeterTest {
     }
 
     @Test
+    @Tag("slow")
     void a_meter_that_blocks_stalls_neither_the_journal_nor_close() {
         CountDownLatch go = new CountDownLatch(1);
         try (Cluster cluster = new Cluster(3).startAll()) {

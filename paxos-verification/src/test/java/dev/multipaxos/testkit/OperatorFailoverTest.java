@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -126,6 +127,7 @@ class OperatorFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_without_a_quorum_fails_unless_a_stale_one_is_allowed() throws IOException {
         Cluster.await(() -> service.node(1).status().log().executedSlot() >= acknowledged.slot());
         service.node(2).close();
@@ -182,6 +184,7 @@ class OperatorFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_continuous_backup_replaces_files_that_are_deleted_while_it_runs() throws Exception {
         Set<String> events = ConcurrentHashMap.newKeySet();
         FutureTask<Boolean> task = follow(seed, events);
@@ -217,6 +220,7 @@ class OperatorFailoverTest {
      * member at that address stops. When a second member stops, the backup must report that it has stalled.
      */
     @Test
+    @Tag("slow")
     void a_continuous_backup_fails_over_to_a_working_member() throws Exception {
         AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
         int follower = SteadyLeader.LEADER % 3 + 1;

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +139,7 @@ class OwnStoreTest {
      * a second time.
      */
     @Test
+    @Tag("slow")
     void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
@@ -201,6 +203,7 @@ class OwnStoreTest {
 
     /** The snapshot is taken on demand, because a member with its own store needs no periodic snapshots. */
     @Test
+    @Tag("slow")
     void a_member_that_was_offline_until_the_others_trimmed_their_logs_receives_a_snapshot() {
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         try (PaxosNode<Long, Long> one = start(1, none(), disks[0]);
@@ -229,6 +232,7 @@ class OwnStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_lost_store_is_rebuilt_from_the_other_members() {
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         try (PaxosNode<Long, Long> one = start(1, none(), disks[0]);

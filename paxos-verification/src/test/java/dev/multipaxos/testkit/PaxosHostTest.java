@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +68,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_dead_host_is_replaced_by_one_call() {
         hosts.start(1, 2, 3);
         hosts.createCounters(300);
@@ -81,6 +83,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_new_host_gets_its_share_of_groups_and_a_running_host_can_retire_itself() {
         hosts.start(1, 2, 3);
         hosts.createCounters(20);
@@ -97,6 +100,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_group_can_move_off_a_host_and_back() {
         hosts.start(1, 2, 3);
         hosts.createCounters(8);
@@ -217,6 +221,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_preferred_host_leads() {
         hosts.start(1, 2, 3);
         hosts.createCounters(6);

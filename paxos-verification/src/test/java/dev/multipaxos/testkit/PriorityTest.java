@@ -7,6 +7,7 @@ import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,6 +35,7 @@ class PriorityTest {
     }
 
     @Test
+    @Tag("slow")
     void the_available_member_with_the_highest_priority_leads_and_no_request_fails() {
         start(1, -5);
         start(2, 7);

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class RangesBackupTest {
 
     /** Each transaction increments all accounts, which are in different ranges, so the accounts are always equal. */
     @Test
+    @Tag("slow")
     void a_restored_backup_has_whole_transactions() throws Exception {
         Path file = directory.resolve("ranges.paxos");
         NewHosts old = new NewHosts(directory.resolve("old"), 1, 2, 3);

@@ -46,6 +46,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,6 +178,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_request_that_cannot_be_handled_fails_only_that_call() {
         int leader = startAll(3);
 
@@ -193,6 +195,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void pending_calls_move_to_the_new_leader() {
         int leader = startAll(3);
         int next = after(leader);
@@ -213,6 +216,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_call_survives_the_isolation_of_the_leader_on_a_local_network() {
         LocalNetwork network = new LocalNetwork(1);
         transports = network::transport;
@@ -225,6 +229,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_request_is_repeated_after_a_redirect_or_silence_and_only_the_first_response_counts() {
         int leader = startAll(3);
 
@@ -241,6 +246,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_call_without_a_response_ends_at_its_deadline_and_releases_the_budgets() {
         timing = timing.withCallDeadline(Duration.ofSeconds(1));
         int leader = startAll(3);
@@ -457,6 +463,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_joining_member_learns_the_level() {
         startAll(3);
         nodes.put(4, builder(4).join(new Member(4, address(4)), address(1)).start());

@@ -25,6 +25,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -148,6 +149,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    @Tag("slow")
     void the_log_after_a_snapshot_is_retained_for_a_slow_receiver_while_newer_snapshots_are_taken() {
         cluster.retention = ON_DEMAND.withTransferBytesPerSecond(2 << 20);
         PaxosNode<Long, Long> one = leaveThreeBehind();
@@ -200,6 +202,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_receiver_that_makes_no_progress_does_not_make_the_journal_grow_without_bound() {
         int provider = startStalledTransfer();
         PaxosNode<Long, Long> one = cluster.node(1);
@@ -218,6 +221,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_sender_that_is_low_on_disk_space_retains_no_log_for_a_receiver() {
         int provider = startStalledTransfer();
         PaxosNode<Long, Long> one = cluster.node(1);
@@ -232,6 +236,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_and_reads_continue_over_tcp_during_a_snapshot_transfer() {
         cluster.overTcp();
         // Avoids elections on a slow machine.

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -283,6 +284,7 @@ class SnapshotsTest {
     }
 
     @Test
+    @Tag("slow")
     void snapshots_allow_old_files_to_be_deleted_and_every_restart_recovers_the_full_state(@TempDir Path directory)
             throws IOException {
         single.retention = Retention.defaults()

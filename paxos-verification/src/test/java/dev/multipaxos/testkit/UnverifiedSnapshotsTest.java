@@ -27,6 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -220,6 +221,7 @@ class UnverifiedSnapshotsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_fixed_application_recovers_all_commands_after_any_snapshot_bug_on_all_members() {
         for (Program fault : Program.values()) {
             assertRecoversAfterFix(3, fault, Program.RIGHT);

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -179,6 +180,7 @@ class WholeNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void lease_reads_on_every_member_see_all_acknowledged_writes_across_leader_changes() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.timing = cluster.timing.withLease(cluster.timing.electionTimeout());

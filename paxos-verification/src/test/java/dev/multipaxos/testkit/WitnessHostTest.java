@@ -13,6 +13,7 @@ import dev.multipaxos.transport.netty.HostClient;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -69,6 +70,7 @@ class WitnessHostTest {
     }
 
     @Test
+    @Tag("slow")
     void zones_can_be_added_at_a_restart_and_groups_move_to_a_third_zone() {
         hosts.start(1, 2, 3);
         hosts.createCounters(2);

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -78,6 +79,7 @@ class WitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_recovers_data_that_only_the_witness_still_holds() throws Exception {
         cluster.start(1);
         cluster.start(2);
@@ -101,6 +103,7 @@ class WitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_witness_restarts_with_its_snapshot_and_can_become_a_full_member() throws Exception {
         cluster.start(1);
         cluster.start(2);

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -180,6 +181,7 @@ class WrongClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void a_stale_copy_of_a_directory_is_rejected_even_after_many_failed_starts() throws IOException {
         PaxosNode<Long, Long> first = nodes.member("1", 1, new Counter(), 1, 2, 3);
         PaxosNode<Long, Long> second = nodes.member("2", 2, new Counter(), 1, 2, 3);

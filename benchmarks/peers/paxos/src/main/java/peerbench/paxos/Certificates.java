@@ -26,8 +26,22 @@ final class Certificates {
     }
 
     private static void signed(Path dir, String name, String role) throws IOException, InterruptedException {
-        openssl(dir, "-CA", "ca.pem", "-CAkey", "ca.key", "-subj", "/CN=" + name, "-addext", "basicConstraints=CA:FALSE",
-                "-addext", "subjectAltName=URI:multipaxos://bench/" + role, "-keyout", name + ".key", "-out", name + ".pem");
+        openssl(
+                dir,
+                "-CA",
+                "ca.pem",
+                "-CAkey",
+                "ca.key",
+                "-subj",
+                "/CN=" + name,
+                "-addext",
+                "basicConstraints=CA:FALSE",
+                "-addext",
+                "subjectAltName=URI:multipaxos://bench/" + role,
+                "-keyout",
+                name + ".key",
+                "-out",
+                name + ".pem");
     }
 
     private static void openssl(Path dir, String... options) throws IOException, InterruptedException {

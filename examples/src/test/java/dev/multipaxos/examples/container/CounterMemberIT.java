@@ -3,8 +3,8 @@ package dev.multipaxos.examples.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.examples.kv.demo.ServerProcess;
+import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,7 +37,7 @@ class CounterMemberIT {
 
     private final HttpClient http =
             HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
-    private final List<Integer> ports = FreePorts.find(2 * MEMBERS); // member ports, then probe ports
+    private final List<Integer> ports = Ports.freeList(2 * MEMBERS); // member ports, then probe ports
     private final String[] hosts = {"127.0.1.1", "127.0.1.2", "127.0.1.3"}; // loopback addresses
     private final List<ServerProcess> pods = new ArrayList<>();
 

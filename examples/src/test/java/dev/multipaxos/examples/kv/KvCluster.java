@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.examples.kv.demo.DataDirectory;
-import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.examples.kv.demo.Ledger;
 import dev.multipaxos.examples.kv.demo.Load;
 import dev.multipaxos.examples.kv.demo.Meter;
@@ -13,6 +12,7 @@ import dev.multipaxos.examples.kv.demo.Survey;
 import dev.multipaxos.examples.kv.demo.TcpProxy;
 import dev.multipaxos.examples.kv.demo.Verification;
 import dev.multipaxos.examples.kv.demo.Workload;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -92,7 +92,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         Path mine =
                 Files.createTempDirectory(parent, context.getRequiredTestClass().getSimpleName() + "-");
         directory = mine;
-        List<Integer> ports = FreePorts.find(2 * SERVERS);
+        List<Integer> ports = Ports.freeList(2 * SERVERS);
         for (int id = 1; id <= SERVERS; id++) {
             addresses.put(id, "127.0.0.1:" + ports.get(id - 1));
         }
@@ -177,7 +177,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     /** Starts servers on empty directories and waits until they have caught up. The test must add them as members. */
     void join(int... ids) {
         String seeds = String.join(",", addresses.values());
-        List<Integer> ports = FreePorts.find(ids.length);
+        List<Integer> ports = Ports.freeList(ids.length);
         for (int i = 0; i < ids.length; i++) {
             addresses.put(ids[i], "127.0.0.1:" + ports.get(i));
             ServerProcess process =

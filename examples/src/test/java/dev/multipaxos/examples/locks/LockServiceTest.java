@@ -11,6 +11,7 @@ import dev.multipaxos.testkit.sim.Workload;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LockServiceTest {
@@ -117,6 +118,7 @@ class LockServiceTest {
     }
 
     @ClusterTest(seeds = 20)
+    @Tag("slow")
     void locks_and_queues_are_identical_on_all_replicas(ClusterSimulation cluster) {
         cluster.run(new Clients());
     }

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.examples.locks.DistributedQueue.Item;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
@@ -42,7 +42,7 @@ class LocksIT {
 
     @BeforeEach
     void start() throws Exception {
-        servers = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toArray(String[]::new);
+        servers = Ports.freeAddresses(3).toArray(String[]::new);
         Membership members = Membership.of("1=" + servers[0], "2=" + servers[1], "3=" + servers[2]);
         for (int id = 1; id <= 3; id++) {
             PaxosNode<Request, Reply> node = PaxosNode.builder(new LockService(), Request.CODEC, Reply.CODEC)

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,7 +38,7 @@ class SqlCommandTest {
 
     private record Server(String address, Thread thread) implements AutoCloseable {
         static Server start(String name, String... options) {
-            String address = "127.0.0.1:" + FreePorts.find(1).get(0);
+            String address = Ports.freeAddresses(1).get(0);
             String[] arguments = Stream.concat(
                             Stream.of("serve", directory.resolve(name).toString(), "--members", "1=" + address),
                             Stream.of(options))
@@ -123,6 +124,7 @@ class SqlCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void a_terminal_user_continues_the_transaction_after_an_error() {
         Output output = run("""
                 .mode csv
@@ -156,6 +158,7 @@ class SqlCommandTest {
 
     /** One file is exported from a running cluster, and another from a backup of that cluster. */
     @Test
+    @Tag("slow")
     void a_new_cluster_can_import_an_exported_database() throws IOException {
         String export = directory.resolve("export.db").toString();
         String fromBackup = directory.resolve("from-backup.db").toString();
@@ -185,6 +188,7 @@ class SqlCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void the_server_and_the_shell_use_tls_when_given_certificates() throws Exception {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
@@ -203,6 +207,7 @@ class SqlCommandTest {
 
     /** A machine certificate contains a DNS name instead of a node id. */
     @Test
+    @Tag("slow")
     void the_server_and_the_shell_accept_machine_certificates() throws Exception {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";

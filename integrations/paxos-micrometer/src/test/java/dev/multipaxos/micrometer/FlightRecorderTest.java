@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ class FlightRecorderTest {
     private static final String MODULES = "java.base,java.logging,jdk.unsupported,java.naming,java.xml";
 
     @Test
+    @Tag("slow")
     void a_recording_contains_the_events_of_a_node(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("node.jfr");
         try (Recording recording = new Recording()) {

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +113,7 @@ class HostPrometheusTest {
 
     /** The queries return data, idle hosts raise no alert, and the expected alerts appear when hosts stop. */
     @Test
+    @Tag("slow")
     void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory) throws IOException {
         Path program = program("prometheus");
         LocalNetwork network = new LocalNetwork(1);

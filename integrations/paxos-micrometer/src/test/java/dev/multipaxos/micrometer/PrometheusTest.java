@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,6 +84,7 @@ class PrometheusTest {
     }
 
     @Test
+    @Tag("slow")
     void every_query_returns_data_and_an_alert_fires_when_a_node_fails(@TempDir Path directory) throws IOException {
         Optional<Path> program = Prometheus.program();
         assumeTrue(

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +105,7 @@ class RocksHostsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_moved_group_takes_its_data_along_and_leaves_no_store() {
         try (PaxosHost one = start(1, 2);
                 PaxosHost two = start(2, 2)) {

@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -127,6 +128,7 @@ class RocksNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_with_a_corrupt_store_stops_and_is_rebuilt_after_the_store_is_deleted() throws IOException {
         Cluster.awaitFounded(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
         node(1).propose("fill 0 500").join();
@@ -181,6 +183,7 @@ class RocksNodesTest {
 
     /** Covers every consistency level, and also checks that at most four reads run at once. */
     @Test
+    @Tag("slow")
     void slow_reads_do_not_delay_writes() {
         PaxosNode<String, String> node = start(1, 1);
         Table table = table(1);
@@ -267,6 +270,7 @@ class RocksNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_slow_watch_does_not_delay_writes_and_misses_no_change() {
         start(1, 1).propose("increment").join();
         List<String> seen = new CopyOnWriteArrayList<>();

@@ -31,12 +31,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs three range servers, with and without a {@link RocksRangeStore}. */
 @Timeout(600)
+@Tag("slow")
 class RocksRangesTest {
 
     private static final Duration LONG = Duration.ofMinutes(2);

@@ -16,12 +16,14 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.BuiltinComparator;
 
+@Tag("scaled")
 class RocksTransactionTest {
     @TempDir
     Path directory;
@@ -48,7 +50,8 @@ class RocksTransactionTest {
                                         : BuiltinComparator.BYTEWISE_COMPARATOR));
         try (Table table = new Table(store)) {
             table.start();
-            for (int i = 1; i <= 2_000; i++) {
+            int commands = Boolean.getBoolean("test.quick") ? 500 : 2_000;
+            for (int i = 1; i <= commands; i++) {
                 table.run(transaction -> command(transaction, model, random));
                 if (random.nextInt(4) == 0) {
                     table.endSlot();

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class PaxosSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void aClusterStartsWithMachineCertificates(@TempDir Path directory) throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");
         CertificateAuthority authority = new CertificateAuthority(directory);

@@ -3,11 +3,10 @@ package dev.multipaxos.sqlclients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.sql.SqlDataSource;
 import dev.multipaxos.sql.SqlDatabase;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -34,10 +33,7 @@ class GuideIT {
 
     @Test
     void the_examples_in_the_guides_work(@TempDir Path directory) throws IOException, SQLException {
-        String address;
-        try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + any.getLocalPort();
-        }
+        String address = Ports.freeAddresses(1).get(0);
         String url = "jdbc:multipaxos://" + address;
         try (SqlDatabase database = SqlDatabase.builder(directory)
                         .member(1, Membership.of("1=" + address))

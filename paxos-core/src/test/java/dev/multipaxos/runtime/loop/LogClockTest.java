@@ -164,6 +164,7 @@ class LogClockTest {
 
     @Test
     @Tag("long")
+    @Tag("slow")
     void after_an_eight_hour_suspend_log_time_catches_up_in_minutes_and_no_session_expires() {
         List<Long> open = new ArrayList<>();
         logTime();

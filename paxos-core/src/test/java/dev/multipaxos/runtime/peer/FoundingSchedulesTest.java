@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * directories. Node 1 must never vote from both directories in the same cluster (see decision 32 in {@code
  * docs/decisions}).
  */
+@Tag("slow")
 class FoundingSchedulesTest {
     private static final int SCHEDULES = 3_000;
     private static final int STEPS = 120;

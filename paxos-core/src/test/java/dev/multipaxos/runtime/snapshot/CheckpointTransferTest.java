@@ -35,6 +35,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transfers checkpoints between two directories, with a manual clock and a seeded, lossy network. */
+@Tag("scaled")
 class CheckpointTransferTest implements TimeSource, TransferContext {
     private static final int GROUP = HeapSnapshots.FOUNDING.group();
     private static final long SECOND = 1_000_000_000;
@@ -126,7 +128,7 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
     }
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("checkpoint.seeds", 20));
+        return LongStream.rangeClosed(1, Long.getLong("checkpoint.seeds", Boolean.getBoolean("test.quick") ? 5 : 20));
     }
 
     @ParameterizedTest

@@ -22,12 +22,14 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that every decodable request gets a response, and that restoring a replica from a snapshot does not change its
  * responses.
  */
+@Tag("scaled")
 class RandomRequestsTest {
 
     private static final long[] NUMBERS = {0, 0, 1, 1, 1, 2, 2, 3, -1, LocalRange.BEGIN, Long.MAX_VALUE, Long.MIN_VALUE
@@ -39,7 +41,8 @@ class RandomRequestsTest {
 
     @Test
     void a_range_never_throws_and_its_snapshot_preserves_its_complete_state() throws IOException {
-        for (long seed = 1; seed <= 40; seed++) {
+        int seeds = Boolean.getBoolean("test.quick") ? 8 : 40;
+        for (long seed = 1; seed <= seeds; seed++) {
             String name = GroupNames.of(seed % 4 == 0 ? 2 : 1);
             compare(seed, () -> new RangeMachine(name, Optional::empty));
         }

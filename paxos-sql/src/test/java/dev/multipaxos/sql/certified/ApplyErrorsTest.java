@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +77,7 @@ class ApplyErrorsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"DELETE FROM version WHERE id = 1", "DELETE FROM version"})
+    @Tag("slow")
     void a_cascade_that_has_become_too_deep_is_refused_and_changes_nothing(String sql) throws IOException {
         createVersions("INTEGER");
         Commit delete = trial(sql);

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class WorkLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void rows_that_would_fill_the_heap_are_refused() {
         member.transactInFormat1(sql -> sql.update("UPDATE t SET text = printf('%.*c', 9000000, 'x')"));
         for (String sql : List.of(

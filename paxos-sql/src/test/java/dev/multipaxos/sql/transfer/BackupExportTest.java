@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
@@ -13,7 +14,6 @@ import dev.multipaxos.sql.SqlClient;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,11 +49,12 @@ class BackupExportTest {
 
     /** A remote client makes the import and the first export. The backup is encrypted. */
     @Test
+    @Tag("slow")
     void an_imported_file_is_reproduced_by_an_export_and_by_the_export_of_a_backup() throws Exception {
         Path source = PlainSqlite.create(directory.resolve("source"), ImportExportTest.AWKWARD);
         Map<String, List<String>> expected = PlainSqlite.content(source);
         Path exports = Files.createDirectory(directory.resolve("exports"));
-        String address = freeAddress();
+        String address = Ports.freeAddresses(1).get(0);
         try (SqlDatabase member = SqlDatabase.builder(directory.resolve("member"))
                         .member(1, Membership.of("1=" + address))
                         .node(node -> node.version(3))
@@ -92,7 +94,7 @@ class BackupExportTest {
     @Test
     void a_backup_with_custom_limits_and_group_is_exported_if_given_these_settings() throws Exception {
         Limits limits = Limits.defaults().withValueBytes(2 << 20);
-        String address = freeAddress();
+        String address = Ports.freeAddresses(1).get(0);
         try (SqlDatabase member = SqlDatabase.builder(directory.resolve("member"))
                         .member(1, Membership.of("1=" + address))
                         .node(node -> node.group(5).limits(limits.withAlpha(16)))
@@ -119,11 +121,5 @@ class BackupExportTest {
                     .hasMessageContaining("complete only up to");
         }
         assertThat(directory).isEmptyDirectory();
-    }
-
-    private static String freeAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return "127.0.0.1:" + socket.getLocalPort();
-        }
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class ImportExportTest {
 
     /** Every member, and an export, must then have exactly the content of the file. */
     @Test
+    @Tag("slow")
     void concurrent_imports_on_all_members_import_the_file_once() throws Exception {
         Path source = source("PRAGMA journal_mode = WAL;" + AWKWARD + MANY_ROWS);
         Map<String, List<String>> expected = PlainSqlite.content(source);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +73,7 @@ class ScriptsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_error_stops_the_script_and_keeps_the_statements_before_it() {
         StringBuilder script = new StringBuilder("CREATE TABLE t(n UNIQUE);\n");
         for (int n = 2; n <= 12_000; n++) {

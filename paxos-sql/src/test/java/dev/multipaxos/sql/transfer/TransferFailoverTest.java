@@ -3,6 +3,7 @@ package dev.multipaxos.sql.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
@@ -14,7 +15,6 @@ import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.transport.netty.PaxosClient;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,20 +89,14 @@ class TransferFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_large_import_that_loses_its_leader_starts_again_and_takes_effect_once(@TempDir Path directory)
             throws Exception {
         Path source = PlainSqlite.create(
                 directory.resolve("source"),
                 "CREATE TABLE t AS WITH RECURSIVE ids(id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids WHERE id < 60)"
                         + " SELECT randomblob(100000) AS value FROM ids");
-        List<String> addresses;
-        try (ServerSocket a = new ServerSocket(0);
-                ServerSocket b = new ServerSocket(0);
-                ServerSocket c = new ServerSocket(0)) {
-            addresses = List.of(a, b, c).stream()
-                    .map(socket -> "127.0.0.1:" + socket.getLocalPort())
-                    .toList();
-        }
+        List<String> addresses = Ports.freeAddresses(3);
         Membership membership =
                 Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
         try (PaxosClient<Request, Answer> client = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS)

@@ -278,6 +278,7 @@ class EncryptionTest {
     /** The header of an encrypted segment is too large for a disk to write atomically. */
     @Test
     @Tag("long")
+    @Tag("slow")
     void recovers_from_a_power_loss_while_a_reused_file_gets_its_header() throws Exception {
         int operations = reuseSegment(new MemoryDisk());
         SplittableRandom random = new SplittableRandom(1);

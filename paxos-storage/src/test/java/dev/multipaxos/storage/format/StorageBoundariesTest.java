@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests sizes at the boundary of a page, a batch, a segment or a chunk, and numbers at the end of their range. */
+@Tag("slow")
 class StorageBoundariesTest {
 
     private static final int HEADS_BYTES_MAX = 300; // file header, record headers and marks

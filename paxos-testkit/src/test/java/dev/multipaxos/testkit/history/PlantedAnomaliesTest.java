@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * out, and writes are acknowledged without a result. One read is changed to return a value that had been overwritten
  * before the read was invoked. The seed determines the entire history.
  */
+@Tag("slow")
 class PlantedAnomaliesTest {
 
     private static final KeyValue<String, Integer> MAP = new KeyValue<>();

@@ -18,12 +18,14 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the {@link LinearizabilityChecker} and the {@link WitnessChecker} on random histories. The verdicts are
  * compared with known results and with the verdicts of the {@link Oracle}, a brute-force checker.
  */
+@Tag("slow")
 class RandomHistoriesTest {
 
     private static final int SMALL_HISTORIES = 4_000;

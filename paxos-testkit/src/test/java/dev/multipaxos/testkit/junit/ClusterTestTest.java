@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.testkit.engine.EngineExecutionResults;
@@ -203,6 +204,7 @@ class ClusterTestTest {
     }
 
     @Test
+    @Tag("slow")
     void only_the_configured_faults_and_cluster_sizes_are_used() {
         Result calm = new ClusterSimulation(1, 2_000, null).nodes(3, 3).faults().run(new Sums(false));
         assertThat(calm.crashes())

@@ -3,7 +3,9 @@ package dev.multipaxos.testkit.ledger;
 import dev.multipaxos.testkit.junit.ClusterSimulation;
 import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.Fault;
+import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class LedgerTest {
 
     @ClusterTest

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ class SimulateHostsTest {
     }
 
     @Test
+    @Tag("slow")
     void setting_a_number_of_groups_makes_the_command_simulate_hosts() {
         String[] arguments = {"--config", "groups=2,faults=KILL", "--first", "1", "--seeds", "1", "--events", "500"};
 

@@ -13,6 +13,7 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests disconnects and one-shot requests (a single request on a connection of its own) in the simulated transport. */
@@ -62,6 +63,7 @@ class SimulatedOneShotRequestTest {
     }
 
     @Test
+    @Tag("slow")
     void a_request_fails_if_the_peer_is_unreachable_or_refuses_the_request_or_does_not_respond() {
         run(simulation -> ask(simulation.node(1), "node-9:1"));
         run(simulation -> ask(simulation.node(1), "node-2:1", 99, Bytes.EMPTY));

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +97,7 @@ class SimulationConfigTest {
     }
 
     @Test
+    @Tag("slow")
     void skipping_an_injected_fault_does_not_move_the_other_injected_faults() {
         SimulationConfig chaotic = SimulationConfig.parse("nodes=3,faults=none,force=KILL+PARTITION");
 

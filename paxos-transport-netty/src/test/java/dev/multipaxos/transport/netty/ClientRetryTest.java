@@ -21,6 +21,7 @@ import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -167,6 +168,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_command_whose_responses_are_lost_is_resent_at_most_16_retry_intervals_apart(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
@@ -287,6 +289,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void hundreds_of_reconnects_with_calls_in_flight_leak_no_queue_space_timer_or_socket(Kind kind) {
         // The write queue has space for the calls of a few rounds, so a leak would soon fill the queue.
         try (SteppedClient client = new SteppedClient(kind, 16 << 10)) {

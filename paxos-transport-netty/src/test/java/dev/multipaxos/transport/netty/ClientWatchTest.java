@@ -12,6 +12,7 @@ import dev.multipaxos.wire.client.ClientMessage.Locate;
 import dev.multipaxos.wire.client.ClientMessage.Query;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -60,6 +61,7 @@ class ClientWatchTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_watch_continues_after_all_members_were_down_for_an_hour(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind);
                 Watch watch = watchFirstResult(client)) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,7 @@ class MachineCertificatesTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_member_migrates_to_a_machine_certificate_by_reloading() throws IOException {
         try (FakeNode one = started(1, "multipaxos://orders/node/1", MEMBERS, "multipaxos://orders");
                 FakeNode two = started(2, "multipaxos://orders/node/2", MEMBERS, "multipaxos://orders")) {

@@ -229,6 +229,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void late_duplicate_and_reordered_responses_are_tolerated() throws Exception {
         cluster.member(1).responseMode = ResponseMode.ANSWERS;
         try (PaxosClient<String, String> client = builder(1).start()) {
@@ -429,6 +430,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_timeout_reports_whether_the_command_may_have_been_executed() throws Exception {
         try (PaxosClient<String, String> client = patient(1).start()) {
             client.propose("a").get();
@@ -560,6 +562,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void blocking_on_a_call_on_the_io_thread_fails_immediately_and_suggests_an_alternative() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             List<Callable<String>> waits = List.of(

@@ -64,6 +64,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void certificates_are_renewed_under_load_and_no_connection_is_lost() throws IOException {
         try (FakeNode one = started(1, authority.sign(ONE));
                 FakeNode two = started(2, authority.sign(TWO))) {

@@ -94,6 +94,7 @@ class SecondBootstrapClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_server_with_a_different_first_membership_change_serves_no_requests() throws Exception {
         second.change(88, 1, 2, 3);
         second.change(89, 1, 2);

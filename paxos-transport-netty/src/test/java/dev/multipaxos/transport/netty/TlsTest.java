@@ -119,6 +119,7 @@ class TlsTest extends LeakChecked {
      */
     @ParameterizedTest
     @CsvSource({"Ed25519, 255", "EC, 521"})
+    @Tag("slow")
     void nodes_connect_with_tcnative_present_even_if_boringssl_rejects_their_key_type(String algorithm, int bits)
             throws IOException {
         assumeTrue(OpenSsl.isAvailable(), "netty-tcnative cannot be loaded here");
@@ -426,6 +427,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void frames_of_the_maximum_size_arrive_on_the_main_and_bulk_connections() throws IOException {
         try (FakeNode one = started(1, node(1));
                 FakeNode two = started(2, node(2))) {

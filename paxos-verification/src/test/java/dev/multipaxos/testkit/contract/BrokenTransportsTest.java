@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -375,6 +376,7 @@ class BrokenTransportsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transport_that_blocks_when_a_queue_is_full_is_caught() {
         assertThat(Contract.failureOf(
                         BlocksWhenTheQueueIsFull.class,
@@ -383,6 +385,7 @@ class BrokenTransportsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transport_that_ignores_a_disconnect_is_caught() {
         assertThat(Contract.failureOf(IgnoresDisconnect.class, "connect_after_disconnect_starts_a_new_connection"))
                 .startsWith("connect: starts a new connection after a disconnect");

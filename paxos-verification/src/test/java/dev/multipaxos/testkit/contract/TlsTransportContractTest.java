@@ -11,12 +11,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the transport contract (the test suite that every transport must pass) on the Netty transport with TLS between
  * the nodes. The clients use plaintext.
  */
+@Tag("slow")
 class TlsTransportContractTest extends NettyTransportContractTest {
 
     private static final String KEY = " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";

@@ -11,6 +11,7 @@ import dev.multipaxos.testkit.MemoryStorage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ class ZonesGuideTest {
 
     @Test
     @Timeout(60)
+    @Tag("slow")
     void a_cluster_survives_the_loss_of_its_largest_zone_and_replaces_it() {
         List<PaxosNode<Lockers.Take, String>> nodes = new ArrayList<>();
         try {

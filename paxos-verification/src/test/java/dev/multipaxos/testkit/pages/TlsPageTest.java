@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -132,6 +133,7 @@ class TlsPageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_rolling_restart_enables_tls_on_a_running_cluster() {
         for (int id = 1; id <= 3; id++) {
             start(id, NettyTransport.tcp());
@@ -154,6 +156,7 @@ class TlsPageTest {
     }
 
     @Test
+    @Tag("slow")
     void members_read_each_others_status_although_the_authorizer_denies_operate() {
         for (int id = 1; id <= 3; id++) {
             start(id, withExampleAuthorizer(node(id)));
@@ -167,6 +170,7 @@ class TlsPageTest {
     }
 
     @Test
+    @Tag("slow")
     void the_example_authorizer_permits_and_denies_the_documented_actions() {
         for (int id = 1; id <= 3; id++) {
             start(id, withExampleAuthorizer(node(id)));
@@ -193,6 +197,7 @@ class TlsPageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_starts_with_the_key_store_created_by_the_documented_commands() {
         Tls tls = Tls.pem(files.resolve("node-1.pem"), files.resolve("node-1.key"), files.resolve("ca.pem"));
         start(1, NettyTransport.tls(tls));

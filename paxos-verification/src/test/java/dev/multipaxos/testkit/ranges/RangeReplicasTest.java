@@ -43,12 +43,14 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that all kinds of replicas of a range (a group that stores a span of keys) compute the same results, digests
  * and snapshots. A replica may keep its state in the heap or in a store, or run an earlier library version.
  */
+@Tag("slow")
 class RangeReplicasTest {
 
     private static final String NAME = GroupNames.of(GroupNames.FIRST);

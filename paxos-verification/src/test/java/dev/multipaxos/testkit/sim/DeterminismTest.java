@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import picocli.CommandLine;
@@ -20,6 +21,7 @@ import picocli.CommandLine;
  * Checks that the same seeds produce the same events in JVMs with very different settings. Use {@code
  * -Ddeterminism.seeds=N} and {@code -Ddeterminism.events=N} for a longer run.
  */
+@Tag("slow")
 class DeterminismTest {
 
     private static final List<String> ONE = List.of(

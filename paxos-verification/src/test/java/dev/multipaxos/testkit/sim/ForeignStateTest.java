@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a simulated cluster rejects both the state of other clusters and stale copies of its own state. Nodes
  * crash during these runs.
  */
+@Tag("slow")
 class ForeignStateTest {
 
     /**

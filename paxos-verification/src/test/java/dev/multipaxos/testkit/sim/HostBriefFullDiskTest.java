@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a disk that is full for less than a heartbeat interval, so that only a busy group notices it. */
@@ -48,6 +49,7 @@ class HostBriefFullDiskTest {
      * it cannot learn from a successful write that space is available again.
      */
     @Test
+    @Tag("slow")
     void a_group_that_became_quiescent_during_a_brief_lack_of_space_accepts_values_again() {
         SteppedHosts world = new SteppedHosts(1);
         world.bootstrap(3);

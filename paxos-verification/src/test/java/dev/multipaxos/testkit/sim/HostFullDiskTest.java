@@ -14,6 +14,7 @@ import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -38,6 +39,7 @@ class HostFullDiskTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_that_has_written_little_runs_and_restarts_on_a_full_disk() {
         world.segmentBytes = 256 << 10;
         world.bootstrap(3);

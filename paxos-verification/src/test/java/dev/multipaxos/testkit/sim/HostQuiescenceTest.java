@@ -7,6 +7,7 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -49,6 +50,7 @@ class HostQuiescenceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_quiescent_group_wakes_for_its_timer_even_an_hour_later() {
         bootstrapWithLongTicks();
         int group = world.create(Ledger.Kind.TIMED, "a");

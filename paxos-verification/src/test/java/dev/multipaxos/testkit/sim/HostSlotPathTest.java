@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -223,6 +224,7 @@ class HostSlotPathTest {
     }
 
     @Test
+    @Tag("slow")
     void a_lost_proposal_is_resent() {
         BusyGroups load = saturate();
         int probe = id(PROBE);

@@ -5,11 +5,13 @@ import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.fixtures.Counter;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs an {@link OrderedStateMachine} under faults. {@link SessionModel} checks the order. */
+@Tag("scaled")
 class OrderedSimulationTest {
-    private static final int SEEDS = Integer.getInteger("ordered.seeds", 10);
+    private static final int SEEDS = Integer.getInteger("ordered.seeds", Boolean.getBoolean("test.quick") ? 2 : 10);
 
     private static final class OrderedCounter extends Counter implements OrderedStateMachine<Long, Long> {}
 

@@ -3,9 +3,11 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the check of {@link LeakCheckTest} on nodes and clients that use real threads and sockets. */
+@Tag("slow")
 class RealNodesLeakTest {
 
     @Test

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the queues, budgets and retry delays of complete nodes stay correct through hundreds of reconnects. */
@@ -54,6 +55,7 @@ class ReconnectsTest {
 
     /** {@link LeakCheck} reads private fields, so this test loads the library outside its Java module. */
     @Test
+    @Tag("slow")
     void hundreds_of_reconnects_with_calls_in_flight_leave_every_queue_and_budget_empty() {
         assertThat(new MutantLoader(Map.of())
                         .test("testkit.sim.ReconnectsTest.reconnectWithCallsInFlight")
@@ -154,6 +156,7 @@ class ReconnectsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_preferred_member_whose_requests_are_lost_asks_for_leadership_at_a_steady_rate() throws Exception {
         SteppedCluster cluster = new SteppedCluster();
         int preferred = leader(cluster).id % SteppedCluster.SIZE + 1;

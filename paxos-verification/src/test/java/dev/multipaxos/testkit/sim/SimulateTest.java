@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ class SimulateTest {
     }
 
     @Test
+    @Tag("slow")
     void the_result_does_not_depend_on_the_number_of_threads() {
         // Matches only the final summary. A run of more than 5 s also prints its progress in the same format.
         Pattern counts = Pattern.compile("(6 seeds, [0-9,]+ events), [0-9,]+ events/s(, .*; no violation; .*)");

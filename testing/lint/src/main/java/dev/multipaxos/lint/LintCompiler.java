@@ -49,7 +49,8 @@ public final class LintCompiler extends JavacCompiler {
         return new JavaxToolsCompiler() {
             @Override
             protected JavaCompiler newJavaCompiler() {
-                return new ErrorProneJavaCompiler(BuiltInCheckerSuppliers.defaultChecks().plus(pluginChecks()));
+                return new ErrorProneJavaCompiler(
+                        BuiltInCheckerSuppliers.defaultChecks().plus(pluginChecks()));
             }
         };
     }

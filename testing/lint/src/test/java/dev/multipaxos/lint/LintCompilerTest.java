@@ -46,7 +46,8 @@ class LintCompilerTest {
         var configuration = new CompilerConfiguration();
         configuration.addSourceLocation(sources.toString());
         configuration.setOutputLocation(output.toString());
-        configuration.setClasspathEntries(List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1)));
+        configuration.setClasspathEntries(
+                List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1)));
         configuration.setReleaseVersion("17");
         configuration.setProc("none");
         return new LintCompiler().performCompile(configuration);

@@ -34,7 +34,8 @@ class SlowestTestsTest {
     }
 
     private static void report(Path module, Instant written, String cases) throws IOException {
-        Path file = Files.createDirectories(module.resolve("target/surefire-reports")).resolve("TEST-p.xml");
+        Path file = Files.createDirectories(module.resolve("target/surefire-reports"))
+                .resolve("TEST-p.xml");
         Files.writeString(file, "<testsuite>" + cases + "</testsuite>");
         Files.setLastModifiedTime(file, FileTime.from(written));
     }

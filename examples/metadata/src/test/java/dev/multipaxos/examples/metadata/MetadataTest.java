@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("scaled")
 class MetadataTest {
 
     /** Random requests. RocksDB is configured to start a background compaction after every two flushes. */
@@ -61,7 +63,8 @@ class MetadataTest {
 
     static LongStream seeds() {
         long first = Long.getLong("metadata.first", 1);
-        return LongStream.range(first, first + Long.getLong("metadata.seeds", 2));
+        return LongStream.range(
+                first, first + Long.getLong("metadata.seeds", Boolean.getBoolean("test.quick") ? 1 : 2));
     }
 
     @ParameterizedTest
@@ -73,6 +76,7 @@ class MetadataTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void hosted_groups_survive_the_simulated_faults(long seed) {
         assertThatCode(() -> new Simulation(seed, SimulationConfig.DEFAULT.withGroups(2, 2), new Requests()).run(2_000))
                 .doesNotThrowAnyException();

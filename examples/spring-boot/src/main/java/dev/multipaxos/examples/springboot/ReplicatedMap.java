@@ -17,6 +17,7 @@ final class ReplicatedMap implements StateMachine<Change, String> {
     private final Map<String, String> values = new TreeMap<>();
 
     @Override
+    @SuppressWarnings("NullAway") // A result may be null if its codec can encode null, as the JSON codec can.
     public @Nullable String apply(Context at, Change change) {
         return change.value() == null ? values.remove(change.key()) : values.put(change.key(), change.value());
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * but no command may be executed twice. If a call fails as "not executed", the command must remain unexecuted, even
  * after every copy that the client sent has been chosen.
  */
+@Tag("scaled")
 class ClientSessionEndTest {
 
     private static final String COMMAND = "command";
@@ -260,7 +262,8 @@ class ClientSessionEndTest {
     @ParameterizedTest
     @EnumSource
     void random_faults_never_execute_a_command_twice_or_misreport_it(Kind kind) {
-        for (int seed = 1; seed <= 20; seed++) {
+        int seeds = Boolean.getBoolean("test.quick") ? 3 : 20;
+        for (int seed = 1; seed <= seeds; seed++) {
             Random random = new Random(seed);
             List<ClientCall<Object>> calls = new ArrayList<>();
             // The write queue is small, so that frames are also rejected inside the client.

@@ -150,6 +150,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void each_kind_of_probe_is_logged_once_and_a_port_scan_is_not_logged() throws IOException {
         byte[] http = "GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         byte[] tls = bytes(0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3);
@@ -188,6 +189,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_connection_that_falls_silent_is_closed() throws IOException {
         NettyOptions pinging = NettyOptions.defaults().withPingInterval(Duration.ofMillis(400));
         try (FakeNode quick = FakeNode.started(2, pinging, FRAME_MAX);
@@ -203,6 +205,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void announcing_a_huge_frame_does_not_allocate_memory_for_it() throws IOException {
         long before = usedBytes();
         List<RawSocket> admitted = new ArrayList<>();

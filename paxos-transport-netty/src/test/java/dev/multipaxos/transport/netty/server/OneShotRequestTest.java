@@ -151,6 +151,7 @@ class OneShotRequestTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_request_times_out_if_the_server_does_not_respond() throws Exception {
         NettyOptions options = NettyOptions.defaults().withHandshakeDeadline(Duration.ofSeconds(2));
         try (FakeNode node = FakeNode.started(1, options, FRAME_MAX)) {
