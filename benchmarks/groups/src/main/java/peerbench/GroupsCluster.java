@@ -42,6 +42,7 @@ final class GroupsCluster implements AutoCloseable {
      * Finds free ports below Linux's ephemeral range, so that no outgoing connection can take a process's port while
      * that process restarts.
      */
+    @SuppressWarnings("AddressSelection") // The literal names the one address that the servers bind.
     private static List<Integer> freePorts() throws IOException {
         List<Integer> free = new ArrayList<>();
         for (int port = ThreadLocalRandom.current().nextInt(24_000, 32_000);

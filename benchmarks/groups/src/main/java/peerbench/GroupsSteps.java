@@ -146,7 +146,7 @@ final class GroupsSteps {
                         .count())
                 .sum();
         row.put("led", Numbers.join(led.stream().map(List::size)));
-        put(row, "newleaders", groups - stayed);
+        put(row, "newleaders", (double) (groups - stayed));
     }
 
     private List<List<Integer>> begin(int groups) throws Exception {
@@ -237,7 +237,7 @@ final class GroupsSteps {
         watch.stop(row);
         allow(0);
         ledger.check(Numbers.longs(cluster.ask(NEWCOMER, "counts").get("counts")));
-        put(row, "doubtful", ledger.doubtful());
+        put(row, "doubtful", (double) ledger.doubtful());
     }
 
     /**

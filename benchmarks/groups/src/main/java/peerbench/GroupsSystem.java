@@ -9,7 +9,7 @@ record GroupsSystem(String text, String kind, int groups, int electionMillis) {
             throw new IllegalArgumentException(
                     text + " is not a valid system. Use node, host:groups=N or jraft:groups=N[,election=MILLIS]");
         }
-        String[] parts = text.split("[:,]\\w+=");
+        String[] parts = text.split("[:,]\\w+=", 0);
         return new GroupsSystem(
                 text,
                 parts[0],

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -45,7 +46,7 @@ public final class GroupsWorker {
             GroupsWorker worker = new GroupsWorker(
                     GroupsSystem.parse(words[0]),
                     new Groups.Place(Integer.parseInt(words[1]), Numbers.ints(words[2]), Path.of(words[3])));
-            BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
+            BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line; (line = in.readLine()) != null; ) {
                 System.out.println("@" + worker.answer(line.split(" ", -1)));
             }
@@ -56,6 +57,7 @@ public final class GroupsWorker {
         }
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // The watchdog runs until the process ends and has no result.
     private static void watch(long memoryMiB) {
         ProcessHandle self = ProcessHandle.current();
         ProcessHandle runner = self.parent().orElseThrow();

@@ -63,6 +63,7 @@ final class HostGroups implements Groups {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback reports the failure.
     public void write(int group, byte[] command, Client.Done done) {
         groups.get(group).propose(Bytes.wrap(command)).whenComplete((answer, failure) -> done.done(failure));
     }

@@ -126,6 +126,7 @@ final class JRaftGroups implements Groups {
     }
 
     private static final class Counter extends StateMachineAdapter {
+        @SuppressWarnings("UnusedVariable") // Counting is the state machine's work.
         private long count;
 
         @Override

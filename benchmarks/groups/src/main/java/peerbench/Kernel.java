@@ -58,7 +58,7 @@ final class Kernel {
                 String name = read(thread.resolve("comm"));
                 String times = read(thread.resolve("schedstat"));
                 if (!times.isEmpty() && isCounted.test(name)) {
-                    nanos.put(thread, Long.parseLong(times.split(" ")[0]));
+                    nanos.put(thread, Long.parseLong(times.split(" ", -1)[0]));
                 }
             });
         }

@@ -30,6 +30,7 @@ final class NodeGroup implements Groups {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback reports the failure.
     public void write(int group, byte[] command, Client.Done done) {
         node.propose(Bytes.wrap(command)).whenComplete((answer, failure) -> done.done(failure));
     }

@@ -47,7 +47,7 @@ final class EtcdBank implements Bank {
             members.add("node" + id + "=http://127.0.0.1:" + Server.freePort());
         }
         for (String member : members) {
-            start(member.split("=")[0], member.split("=")[1], String.join(",", members));
+            start(member.split("=", -1)[0], member.split("=", -1)[1], String.join(",", members));
         }
         servers.get(0).until("a leader", this::findLeader);
         for (int first = 0; first < accounts; first += PUTS_AT_ONCE) {

@@ -110,7 +110,7 @@ final class IgniteBank implements Bank {
 
     @Override
     public String version() {
-        return client.version().toString().split("#")[0];
+        return client.version().toString().split("#", -1)[0];
     }
 
     @Override

@@ -3,6 +3,7 @@ package peerbench;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -34,9 +35,9 @@ final class IgniteNode {
         DataStorageConfiguration storage = new DataStorageConfiguration().setWalMode(WALMode.FSYNC);
         storage.getDefaultDataRegionConfiguration().setPersistenceEnabled(true).setMaxSize(512L << 20);
         IgniteConfiguration configuration = configuration(
-                        Path.of(words[0], "node" + words[1]), Integer.parseInt(own.split(":")[1]), servers)
+                        Path.of(words[0], "node" + words[1]), Integer.parseInt(own.split(":", -1)[1]), servers)
                 .setDataStorageConfiguration(storage);
-        try (BufferedReader input = new BufferedReader(new InputStreamReader(System.in))) {
+        try (BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             Ignite ignite = Ignition.start(configuration);
             System.out.println("@started=true");
             for (String line; (line = input.readLine()) != null; ) {

@@ -66,7 +66,7 @@ record BankPlan(
             workloads.add(Workload.parse(name.strip()));
         }
         List<Integer> clients = new ArrayList<>();
-        for (String number : settings.get("clients").split(",")) {
+        for (String number : settings.get("clients").split(",", 0)) {
             clients.add(count("clients", number.strip(), MOST_CLIENTS));
         }
         return new BankPlan(

@@ -17,6 +17,7 @@ final class BankTable {
 
     private BankTable() {}
 
+    @SuppressWarnings("OrphanedFormatString") // The percent sign is part of a column title.
     static void print(List<Map<String, String>> rows, PrintStream out) {
         Map<String, List<Map<String, String>>> measurements = new LinkedHashMap<>();
         for (Map<String, String> row : rows) {

@@ -31,7 +31,7 @@ final class CompilerThreads {
         try {
             String stat = Files.readString(thread.resolve("stat"));
             if (stat.contains("(C1 Compiler") || stat.contains("(C2 Compiler")) {
-                String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+                String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
                 ticks.put(thread, Long.parseLong(fields[11]) + Long.parseLong(fields[12]));
             }
         } catch (IOException e) {

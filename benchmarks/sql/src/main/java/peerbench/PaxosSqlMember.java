@@ -7,6 +7,7 @@ import dev.multipaxos.sql.SqlDatabase;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.ExecutionException;
@@ -34,9 +35,9 @@ final class PaxosSqlMember implements AutoCloseable {
     public static void main(String[] words) throws IOException, InterruptedException {
         String[] founders = Arrays.copyOfRange(words, 2, words.length);
         try (PaxosSqlMember member = new PaxosSqlMember(Path.of(words[0]), Integer.parseInt(words[1]), founders);
-                BufferedReader input = new BufferedReader(new InputStreamReader(System.in))) {
+                BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             for (String line; (line = input.readLine()) != null; ) {
-                String[] command = line.split(" ");
+                String[] command = line.split(" ", 0);
                 if (command[0].equals("open")) {
                     member.openAccounts(Integer.parseInt(command[1]), Long.parseLong(command[2]));
                     System.out.println("@open=true");

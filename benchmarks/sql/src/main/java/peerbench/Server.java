@@ -83,7 +83,7 @@ final class Server {
 
     /** Finds a program on the PATH. */
     static Path program(String name) throws IOException {
-        for (String folder : System.getenv("PATH").split(File.pathSeparator)) {
+        for (String folder : System.getenv("PATH").split(File.pathSeparator, 0)) {
             Path file = Path.of(folder, name);
             if (Files.isExecutable(file)) {
                 return file.toRealPath();
@@ -94,6 +94,7 @@ final class Server {
     }
 
     /** Returns a free port on 127.0.0.1. */
+    @SuppressWarnings("AddressSelection") // The literal names the one address that the servers bind.
     static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             return socket.getLocalPort();

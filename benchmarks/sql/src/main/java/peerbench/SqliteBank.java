@@ -14,11 +14,9 @@ import java.util.List;
  */
 final class SqliteBank extends JdbcBank {
     private final String url;
-    private final boolean force;
 
     SqliteBank(Path folder, boolean force) {
         this.url = "jdbc:sqlite:" + folder.resolve("bank.db") + "?synchronous=" + (force ? "FULL" : "NORMAL");
-        this.force = force;
     }
 
     @Override

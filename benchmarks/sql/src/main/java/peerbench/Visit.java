@@ -17,6 +17,7 @@ final class Visit {
     static final long BALANCE = 100_000;
 
     /** Identifies the rows of this run, because several runs may append to one file. */
+    @SuppressWarnings("TimeInStaticInitializer") // One time stamp identifies the whole run.
     private static final String RUN =
             Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
 
@@ -66,10 +67,10 @@ final class Visit {
         put(row, "p50us", answers.paid.getValueAtPercentile(50) / 1e3);
         put(row, "p99us", answers.paid.getValueAtPercentile(99) / 1e3);
         if (bank.countsConflicts()) {
-            put(row, "conflicts", answers.conflicts);
+            put(row, "conflicts", (double) answers.conflicts);
             put(row, "conflictsper1000", 1000 * answers.conflicts / paid);
         }
-        put(row, "declined", answers.declined);
+        put(row, "declined", (double) answers.declined);
         put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / paid);
         put(row, "jitpercent", 100 * usage.jitCpuSeconds() / usage.ownCpuSeconds());
         put(row, "diskbytes", usage.writtenBytes() / paid);

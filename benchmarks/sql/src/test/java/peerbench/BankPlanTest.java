@@ -58,7 +58,7 @@ class BankPlanTest {
             String complaint = assertThrows(
                             IllegalArgumentException.class, () -> BankPlan.parse(new Banks(), "sqlite", wrong))
                     .getMessage();
-            String word = wrong.substring(wrong.indexOf(':') + 1).split("=")[0];
+            String word = wrong.substring(wrong.indexOf(':') + 1).split("=", -1)[0];
             assertTrue(complaint.contains(word), wrong + ": " + complaint);
         }
         assertThrows(IllegalArgumentException.class, () -> BankPlan.parse(new Banks()));

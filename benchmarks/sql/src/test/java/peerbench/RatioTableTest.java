@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,7 @@ class RatioTableTest {
 
     private List<String> ratios() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        RatioTable.print(rows, new PrintStream(out, true));
-        return out.toString().lines().filter(line -> line.contains(" / ")).toList();
+        RatioTable.print(rows, new PrintStream(out, true, StandardCharsets.UTF_8));
+        return out.toString(StandardCharsets.UTF_8).lines().filter(line -> line.contains(" / ")).toList();
     }
 }

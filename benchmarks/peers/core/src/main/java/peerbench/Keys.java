@@ -9,7 +9,7 @@ public final class Keys {
     /** {@return the pseudorandom key of the command with this number} */
     public static byte[] of(long command) {
         return ByteBuffer.allocate(Long.BYTES)
-                .putLong(command * 0x9e3779b97f4a7c15L >>> 44)
+                .putLong((command * 0x9e3779b97f4a7c15L) >>> 44)
                 .array();
     }
 }

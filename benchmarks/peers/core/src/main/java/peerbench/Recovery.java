@@ -34,7 +34,7 @@ final class Recovery extends Measurement {
             put(row, "ms", millis);
             put(row, "freshms", freshMillis);
             row.put("freshterm", Long.toString(freshTerm));
-            put(row, "databytes", bytes);
+            put(row, "databytes", (double) bytes);
             row.put("fillseconds", fill.get("seconds"));
             row.put("errors", fill.get("errors"));
             record(row);

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import peerbench.Rounds.Figure;
 import peerbench.ThreadTimes.Job;
 
@@ -22,13 +23,19 @@ final class Report {
     private static final Figure RATE = key("ops");
     private static final Figure P50 = key("p50us");
     private static final Figure JIT = key(Job.JIT.key());
-    private static final Figure CPU = row -> key("cpuusop").applyAsDouble(row) - JIT.applyAsDouble(row);
-    private static final Figure DISK = row -> key("mbps").applyAsDouble(row) * 1e6 / RATE.applyAsDouble(row);
 
     private final Path directory;
 
     Report(Path directory) {
         this.directory = directory;
+    }
+
+    private static double cpuPerWrite(Map<String, String> row) {
+        return key("cpuusop").applyAsDouble(row) - JIT.applyAsDouble(row);
+    }
+
+    private static double diskPerWrite(Map<String, String> row) {
+        return key("mbps").applyAsDouble(row) * 1e6 / RATE.applyAsDouble(row);
     }
 
     void write(Path page) throws IOException {
@@ -71,9 +78,9 @@ final class Report {
         compare(table, "", "remote", "w512", RATE, "etcd", "");
         compare(table, "writes/s, embedded", "embedded", "w512", RATE, ideal, "0.8");
         compare(table, "", "embedded", "w512", RATE, jgroups, "");
-        compare(table, "CPU per write, remote", "remote", "w512", CPU, "ideal", "at most 1.3");
-        compare(table, "CPU per write, embedded", "embedded", "w512", CPU, ideal, "at most 1.3");
-        compare(table, "disk bytes per write, remote", "remote", "w512", DISK, "ideal", "at most 1.1");
+        compare(table, "CPU per write, remote", "remote", "w512", Report::cpuPerWrite, "ideal", "at most 1.3");
+        compare(table, "CPU per write, embedded", "embedded", "w512", Report::cpuPerWrite, ideal, "at most 1.3");
+        compare(table, "disk bytes per write, remote", "remote", "w512", Report::diskPerWrite, "ideal", "at most 1.1");
         compare(table, "p50 of one write at a time, remote", "remote", "w1", P50, "ideal", "at most 1.15");
         compare(table, "p50 of one write at a time, embedded", "embedded", "w1", P50, ideal, "at most 1.15");
         compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal, "0.85");
@@ -92,7 +99,7 @@ final class Report {
         double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
         String ratio =
                 format("**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
-        table.add(row(title, "`" + other.split("[:@]")[0] + "`", ratio, target));
+        table.add(row(title, "`" + other.split("[:@]", -1)[0] + "`", ratio, target));
     }
 
     private List<String> writes() throws IOException {
@@ -106,10 +113,10 @@ final class Report {
                     "`" + variant + "`",
                     whole(busy.median(RATE)),
                     latency(busy),
-                    format("%.1f", busy.median(CPU)),
+                    format("%.1f", busy.median(Report::cpuPerWrite)),
                     format("%.1f", busy.median(JIT)),
                     whole(busy.median(key("allocbop"))),
-                    whole(busy.median(DISK)),
+                    whole(busy.median(Report::diskPerWrite)),
                     latency(rounds(part, variant, "w1"))));
         }
         return table;

@@ -33,7 +33,7 @@ final class Results {
 
     private static Map<String, String> parse(String line) {
         Map<String, String> row = new LinkedHashMap<>();
-        for (String pair : line.split(" ")) {
+        for (String pair : line.split(" ", 0)) {
             int eq = pair.indexOf('='); // A value may contain '=' (variant options), but a key never does.
             row.put(pair.substring(0, eq), pair.substring(eq + 1));
         }

@@ -42,7 +42,7 @@ final class Sweep extends Measurement {
     }
 
     private boolean isMeasured(Cluster cluster, int payload, int round) throws InterruptedException {
-        for (String open : settings.text("open", "1,16,64,512," + LIMIT).split(",")) {
+        for (String open : settings.text("open", "1,16,64,512," + LIMIT).split(",", 0)) {
             try {
                 cell(cluster, payload, open, round);
             } catch (InterruptedException e) {

@@ -71,7 +71,7 @@ final class ThreadTimes {
         try {
             String stat = Files.readString(thread.resolve("stat"));
             int nameEnd = stat.lastIndexOf(')');
-            String[] fields = stat.substring(nameEnd + 2).split(" ");
+            String[] fields = stat.substring(nameEnd + 2).split(" ", -1);
             Job job = Job.of(stat.substring(stat.indexOf('(') + 1, nameEnd));
             threads.put(thread, new Ticks(job, Long.parseLong(fields[11]), Long.parseLong(fields[12])));
         } catch (IOException e) {

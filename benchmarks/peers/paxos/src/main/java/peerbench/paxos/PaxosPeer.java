@@ -238,6 +238,7 @@ public final class PaxosPeer implements Peer {
         };
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback reports the failure.
     private static void tell(CompletableFuture<Long> call, Client.Done done) {
         call.whenComplete((answer, error) -> done.done(error));
     }
