@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * @param name the name of the bug
  * @param check the check that failed with the first of the {@code seeds}; a check is identified by the start of its
  *     failure message
- * @param seeds the first two seeds that caught the bug
- * @param tried the number of seeds that were run to find those two seeds
+ * @param seeds two seeds that catch the bug
+ * @param tried the number of seeds that a search from seed 1 runs to reach both of those seeds
  * @param events the number of events per seed
  * @param seconds the CPU time of the search
  */

@@ -90,6 +90,11 @@ record Mutant(String name, String breaks, String file, String original, String r
     }
 
     @Override
+    public boolean hasOwnTest() {
+        return !test.isEmpty();
+    }
+
+    @Override
     public LongFunction<@Nullable String> plant(long events) {
         MutantLoader loader = new MutantLoader(compiled());
         return test.isEmpty() ? loader.seeds(events) : loader.test(test);
@@ -104,7 +109,7 @@ record Mutant(String name, String breaks, String file, String original, String r
     String source() {
         Path path = sources().resolve(file);
         try {
-            String text = Files.readString(path);
+            String text = Files.readString(path).replace("\r\n", "\n");
             int at = text.indexOf(original);
             if (at < 0 || text.indexOf(original, at + 1) >= 0) {
                 throw new AssertionError("mutant " + name + " no longer fits: " + file

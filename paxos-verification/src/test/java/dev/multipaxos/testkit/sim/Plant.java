@@ -19,6 +19,19 @@ interface Plant {
         return "";
     }
 
+    /** {@return whether a dedicated test, which ignores the seed, catches the bug in place of the simulation} */
+    default boolean hasOwnTest() {
+        return false;
+    }
+
+    /**
+     * {@return the violation that a seed causes in the unmodified library, or null if there is none} A dedicated test
+     * is not run here, because {@link PlantedBugsTest} checks that it passes without the bug.
+     */
+    default @Nullable String violationWithoutBug(long seed, long events) {
+        return hasOwnTest() ? null : new SeedRun(events).apply(seed);
+    }
+
     /**
      * Prepares to run seeds with this bug.
      *

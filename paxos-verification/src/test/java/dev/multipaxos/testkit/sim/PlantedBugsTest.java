@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the simulation detects every planted (deliberate) bug. The test replays the seeds that are recorded as
- * catching each bug. Run {@code bin/planted-bugs} to search for these seeds again. This test takes minutes, so it runs
+ * catching each bug. Run {@code bin/planted-bugs --record} to update these seeds. This test takes minutes, so it runs
  * only with {@code -Pall}.
  */
 class PlantedBugsTest {
@@ -46,12 +46,8 @@ class PlantedBugsTest {
      */
     @BeforeAll
     static void search() {
-        caught().stream().filter(PlantedBugsTest::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
-        caught().stream().filter(bug -> !hasOwnTest(bug)).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
-    }
-
-    private static boolean hasOwnTest(Plant bug) {
-        return bug instanceof Mutant mutant && !mutant.test().isEmpty();
+        caught().stream().filter(Plant::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
+        caught().stream().filter(bug -> !bug.hasOwnTest()).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority affects only the duration of the build.
@@ -73,18 +69,21 @@ class PlantedBugsTest {
     }
 
     /**
-     * Tries the recorded seed first. That seed may no longer detect the bug, because any change to the simulator's
-     * random choices changes the runs. In that case, the method tries a limited number of other seeds.
+     * Tries the recorded seeds first. They may no longer detect the bug, because any change to the simulator's random
+     * choices changes the runs. In that case, the method tries a limited number of other seeds.
      */
     private static Optional<String> found(Plant bug) {
         Catch recorded = recorded(bug);
         LongFunction<@Nullable String> planted = bug.plant(recorded.events());
         String found = planted.apply(recorded.seeds().get(0));
+        if (found == null) {
+            found = planted.apply(recorded.seeds().get(1));
+        }
         for (long seed = 1; found == null && seed <= most(recorded); seed++) {
             found = planted.apply(seed);
             if (found != null) {
-                System.out.println("the recorded seed of " + bug.name() + " is stale, and seed " + seed
-                        + " catches it; run bin/planted-bugs --record " + bug.name());
+                System.out.println("the recorded seeds of " + bug.name() + " are stale, and seed " + seed
+                        + " catches it; run bin/planted-bugs --record");
             }
         }
         return Optional.ofNullable(found);
@@ -100,10 +99,10 @@ class PlantedBugsTest {
         Catch recorded = recorded(bug);
         assertThat(requireNonNull(FOUND.get(bug.name())).join())
                 .as(
-                        "none of the first %d seeds detects %s (%s); %d seeds were enough when"
-                                + " bin/planted-bugs --record was last run. Run it again to see whether the bug is"
-                                + " still detected within its bound",
-                        most(recorded), bug, bug.breaks(), recorded.tried())
+                        "neither the recorded seeds nor the first %d seeds detect %s (%s). A change to the timing of"
+                                + " messages can cause this. Run bin/planted-bugs --record, which searches much"
+                                + " longer, and commit the file that it updates",
+                        most(recorded), bug, bug.breaks())
                 .isPresent();
     }
 

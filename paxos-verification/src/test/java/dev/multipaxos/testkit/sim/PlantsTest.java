@@ -3,12 +3,16 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that the planted bugs still match the source code and the recorded seeds. {@link PlantedBugsTest} is the test
@@ -55,6 +59,13 @@ class PlantsTest {
     @Test
     void the_recorded_seeds_survive_printing_and_parsing() {
         assertThat(Catch.parse(Catch.print(RECORDED))).isEqualTo(RECORDED).hasSizeGreaterThanOrEqualTo(30);
+    }
+
+    @Test
+    void a_mutant_matches_a_source_file_with_windows_line_ends(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("Source.java"), "a\r\nb\r\nc\r\n");
+        Mutant mutant = new Mutant("TWO_LINES", "nothing", file.toString(), "a\nb", "x", "", "");
+        assertThat(mutant.source()).isEqualTo("x\nc\n");
     }
 
     @Test
