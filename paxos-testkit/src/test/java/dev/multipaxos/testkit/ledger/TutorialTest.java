@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,8 @@ class TutorialTest {
 
     private static final Path PAGE = Path.of("..", "docs", "guide", "testing-your-state-machine.md");
     private static final long EVENTS = 5_000; // This is the default of @ClusterTest.
+    private static final int SEEDS = 10; // Which of these seeds find the bug depends on the timing of messages.
+    private static final int PRINTED = 3; // A @ClusterTest stops after this many failures.
 
     @Test
     void the_failure_shown_in_the_guide_matches_the_actual_output() throws IOException {
@@ -31,10 +34,12 @@ class TutorialTest {
         assertThat(shown).endsWith("or @ClusterTest(seed = 1)");
 
         List<String> printed = new ArrayList<>();
-        for (long seed = 1; seed <= 3; seed++) {
-            printed.add(failure(seed));
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            failure(seed).ifPresent(printed::add);
         }
-        assertThat(printed).anyMatch(message -> kind(message).equals(kind(shown.replaceFirst("; replay: .*", ""))));
+        assertThat(printed).as("most seeds find the bug").hasSizeGreaterThan(SEEDS / 2);
+        assertThat(printed.subList(0, PRINTED))
+                .anyMatch(message -> kind(message).equals(kind(shown.replaceFirst("; replay: .*", ""))));
     }
 
     /** {@return the message without the details that depend on the seed} */
@@ -44,7 +49,7 @@ class TutorialTest {
                 .replace(" in incarnation #", "");
     }
 
-    private static String failure(long seed) {
+    private static Optional<String> failure(long seed) {
         LedgerWorkload workload = new LedgerWorkload() {
             @Override
             public StateMachine<Order, Receipt> stateMachine() {
@@ -54,9 +59,9 @@ class TutorialTest {
         try {
             new Simulation(seed, SimulationConfig.DEFAULT, workload).run(EVENTS);
         } catch (Violation e) {
-            return e.getMessage();
+            return Optional.of(String.valueOf(e.getMessage()));
         }
-        throw new AssertionError("seed " + seed + " does not fail");
+        return Optional.empty();
     }
 
     @Test
