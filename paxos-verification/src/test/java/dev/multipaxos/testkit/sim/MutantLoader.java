@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ final class MutantLoader extends ClassLoader {
     private static final String OURS = "dev.multipaxos.";
     private static final List<String> MODULES =
             List.of("paxos-core", "paxos-storage", "paxos-transport-netty", "paxos-ranges");
+
+    // Hundreds of loaders define the same classes, so each class file is located and read only once.
+    private static final Map<String, byte[]> ORIGINALS = new ConcurrentHashMap<>();
 
     private final Map<String, byte[]> changed;
 
@@ -76,6 +80,15 @@ final class MutantLoader extends ClassLoader {
         if (mutated != null) {
             return mutated;
         }
+        byte[] original = ORIGINALS.get(name);
+        if (original == null) {
+            original = read(name);
+            ORIGINALS.put(name, original);
+        }
+        return original;
+    }
+
+    private byte[] read(String name) throws ClassNotFoundException {
         String file = name.replace('.', '/') + ".class";
         try (InputStream original = getParent().getResourceAsStream(file)) {
             return original == null ? ofTests(name, file) : original.readAllBytes();
