@@ -51,6 +51,7 @@
     <module>integrations/paxos-settings</module>
     <module>integrations/paxos-shaded</module>
     <module>integrations/paxos-spring-boot-starter</module>
+    <module>testing/compatibility</module>
     <module>examples/getting-started</module>
     <module>examples/ledger</module>
     <module>examples/metadata</module>

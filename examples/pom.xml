@@ -89,19 +89,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-test-fixtures</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- PublicApiTest reads the classes of every published module, so all must be built first -->
-    <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-micrometer</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 class RangeReplicasTest {
 
     private static final String NAME = GroupNames.of(GroupNames.FIRST);
-    private static final Path EARLIER = Path.of("../paxos-testkit/src/test/earlier/e922fe5f/paxos-ranges.jar");
+    private static final Path EARLIER = Path.of("../testing/compatibility/src/test/earlier/e922fe5f/paxos-ranges.jar");
     private static final int SEEDS = Integer.getInteger("replicas.seeds", 16);
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}

@@ -1,0 +1,219 @@
+package dev.multipaxos.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Runs members and clients in separate processes, each with its own version of the library. The clients write lanes,
+ * which are sequences of numbered commands (see {@link Lanes}).
+ */
+final class MixedCluster {
+
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    private static final int MORE = 25;
+    private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
+
+    private final Path place;
+    private final Map<Integer, Program> members = new TreeMap<>();
+    private final List<Program> clients = new ArrayList<>();
+    private String founders = "";
+    private boolean runsServices; // true for ServiceMember and ServiceClient, false for LanesMember and LanesClient
+
+    MixedCluster(Path place) {
+        this.place = place;
+    }
+
+    /** Sets the initial members of a cluster of {@link LanesMember}s. */
+    void configure(String founders) {
+        this.founders = founders;
+    }
+
+    /**
+     * Sets the initial members of a cluster of {@link ServiceMember}s, in the format of {@link
+     * ServiceKind#parseFounders}.
+     */
+    void configureServices(String founders) {
+        this.founders = founders;
+        runsServices = true;
+    }
+
+    /** {@return the addresses of a service's initial members, separated by commas} */
+    String addresses(ServiceKind service) {
+        return Objects.requireNonNull(ServiceKind.parseFounders(founders).get(service))
+                .replaceAll("\\d+=", "");
+    }
+
+    void start(int id, Version version) {
+        Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
+        members.put(
+                id,
+                new Program(
+                        version,
+                        logFile(id),
+                        program,
+                        Integer.toString(id),
+                        founders,
+                        directory(id).toString()));
+    }
+
+    /** Starts a node that runs {@link StoreService}. The node joins the cluster and asks to be added as a member. */
+    void join(int id, Version version, String address, String seed) {
+        members.put(
+                id,
+                new Program(
+                        version,
+                        logFile(id),
+                        ServiceMember.class,
+                        Integer.toString(id),
+                        address,
+                        directory(id).toString(),
+                        seed));
+    }
+
+    void startClient(String name, int lanes, Version version) {
+        List<String> arguments = new ArrayList<>(List.of(name, Integer.toString(lanes)));
+        if (runsServices) {
+            arguments.add(founders);
+        } else {
+            Stream.of(founders.split(",")).forEach(member -> arguments.add(member.substring(member.indexOf('=') + 1)));
+        }
+        Class<?> program = runsServices ? ServiceClient.class : LanesClient.class;
+        clients.add(new Program(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
+    }
+
+    /** Shuts a member down while writes are in flight. */
+    void stop(int id) {
+        startBurst();
+        member(id).close();
+    }
+
+    /** Kills a member while writes are in flight. */
+    void kill(int id) {
+        startBurst();
+        member(id).kill();
+    }
+
+    private void startBurst() {
+        if (runsServices) {
+            clients.forEach(client -> client.ask("burst"));
+        }
+    }
+
+    /** Restarts a member with the given version while the clients keep running. */
+    void replace(int id, Version version) {
+        stop(id);
+        awaitMore();
+        start(id, version);
+        awaitCaughtUp(id);
+        awaitMore();
+    }
+
+    /** Restarts a member while the {@link ServiceClient}s have no request in flight. */
+    void replaceWithoutClients(int id, Version version) {
+        clients.forEach(client -> client.ask("suspend"));
+        member(id).close();
+        start(id, version);
+        awaitCaughtUp(id);
+        clients.forEach(client -> client.ask("resume"));
+    }
+
+    /** Stops the clients, and checks that each member has executed exactly the acknowledged commands. */
+    void stopClientsAndVerify() {
+        clients.forEach(client -> client.ask("stop"));
+        Map<String, Long> acknowledged = acknowledged();
+        members.forEach((id, member) -> {
+            awaitCaughtUp(id);
+            String state = member.ask("state");
+            assertThat(state).startsWith(Lanes.CORRECT);
+            assertThat(lanes(state)).as("the lanes of member %d", id).isEqualTo(acknowledged);
+        });
+    }
+
+    void killAll() {
+        clients.forEach(Program::kill);
+        members.values().forEach(Program::kill);
+    }
+
+    Program member(int id) {
+        return Objects.requireNonNull(members.get(id));
+    }
+
+    private Path logFile(int id) {
+        return place.resolve("member-" + id + ".log");
+    }
+
+    String log(int id) throws IOException {
+        return Files.readString(logFile(id));
+    }
+
+    Path directory(int id) {
+        return place.resolve("member-" + id);
+    }
+
+    private static Map<String, Long> lanes(String text) {
+        Map<String, Long> lanes = new TreeMap<>();
+        for (Matcher lane = LANE.matcher(text); lane.find(); ) {
+            lanes.put(lane.group(1), Long.parseLong(lane.group(2)));
+        }
+        return lanes;
+    }
+
+    /** {@return the last acknowledged number of each lane of each client} */
+    Map<String, Long> acknowledged() {
+        Map<String, Long> all = new TreeMap<>();
+        for (Program client : clients) {
+            String text = client.ask("how far?");
+            assertThat(text).doesNotContain("Exception");
+            all.putAll(lanes(text));
+        }
+        return all;
+    }
+
+    private static boolean isBehind(Map<String, Long> lanes, Map<String, Long> goal) {
+        return goal.entrySet().stream().anyMatch(lane -> lanes.getOrDefault(lane.getKey(), 0L) < lane.getValue());
+    }
+
+    /** Waits until every lane of every client has made progress. */
+    void awaitMore() {
+        Map<String, Long> goal = acknowledged();
+        goal.replaceAll((lane, number) -> number + (runsServices ? ServiceClient.BURST_WRITES : MORE));
+        startBurst();
+        await("acknowledgements up to " + goal).atMost(TIMEOUT).until(() -> !isBehind(acknowledged(), goal));
+    }
+
+    /** Waits until the {@link EmbeddedWriter} of each member has made progress. */
+    void awaitOwnWrites() {
+        members.forEach((id, member) -> {
+            int goal = Integer.parseInt(member.ask("own writes")) + 2;
+            await("the writes of member " + id).atMost(TIMEOUT).until(() -> {
+                assertThat(member.ask("state")).startsWith(Lanes.CORRECT);
+                return Integer.parseInt(member.ask("own writes")) >= goal;
+            });
+        });
+    }
+
+    /** Waits until a member has executed all commands that have been acknowledged so far. */
+    void awaitCaughtUp(int id) {
+        member(id).ask("leader"); // Waits for the process to start, so that startup is not part of the timeout.
+        Map<String, Long> goal = acknowledged();
+        await("member " + id + " at " + goal).atMost(TIMEOUT).until(() -> {
+            String state = member(id).ask("state");
+            assertThat(state).startsWith(Lanes.CORRECT);
+            return !isBehind(lanes(state), goal) && !member(id).ask("leader").equals("0");
+        });
+    }
+}

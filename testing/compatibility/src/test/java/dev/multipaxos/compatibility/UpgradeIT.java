@@ -1,0 +1,532 @@
+package dev.multipaxos.compatibility;
+
+import static dev.multipaxos.compatibility.MixedCluster.TIMEOUT;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Member;
+import dev.multipaxos.MembershipChange;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Checks that the current version opens data of earlier versions, and that members of an earlier version and of the
+ * current version can form one cluster. The test programs are compiled for the earlier version. Each program runs in a
+ * separate process, either with the jars of that version or with the current jars.
+ */
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
+class UpgradeIT {
+
+    private static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
+
+    /** The services that need {@link Version#hasIntegrations}. They start their members with {@code cluster(...)}. */
+    private static final List<ServiceKind> INTEGRATIONS =
+            List.of(ServiceKind.DISK_RANGES, ServiceKind.ROCKS_JSON, ServiceKind.HEAP_JSON);
+
+    @TempDir
+    private static Path programs;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path place;
+
+    private MixedCluster cluster;
+
+    static List<String> versions() throws IOException {
+        return Version.earlier();
+    }
+
+    /** {@return the earlier versions that support membership changes, durable state machines, hosts, SQL and ranges} */
+    static List<String> versionsWithServices() throws IOException {
+        return versions().stream().filter(Version::hasServices).toList();
+    }
+
+    static List<String> versionsWithFixedMembers() throws IOException {
+        return versions().stream().filter(name -> !Version.hasServices(name)).toList();
+    }
+
+    static List<String> versionsWithIntegrations() throws IOException {
+        return versions().stream().filter(Version::hasIntegrations).toList();
+    }
+
+    static List<String> versionsWithSqlFormat1() throws IOException {
+        return versionsWithServices().stream()
+                .filter(name -> !Version.hasIntegrations(name))
+                .toList();
+    }
+
+    /** {@return all services that an earlier version can run} */
+    private static List<ServiceKind> services(String version) {
+        return Stream.of(ServiceKind.values())
+                .filter(service -> Version.hasIntegrations(version) || !INTEGRATIONS.contains(service))
+                .toList();
+    }
+
+    private static Version earlier(String version) {
+        return Version.earlier(version, programs.resolve(version));
+    }
+
+    /** {@return the current library, with the programs that were compiled for an earlier version} */
+    private static Version today(String version) {
+        return Version.today(programs.resolve(version));
+    }
+
+    @BeforeAll
+    static void compilePrograms() throws IOException {
+        for (String version : versions()) {
+            earlier(version).compile(Files.createDirectory(programs.resolve(version)));
+        }
+    }
+
+    @BeforeEach
+    void createCluster() {
+        cluster = new MixedCluster(place);
+    }
+
+    @AfterEach
+    void killAll() {
+        cluster.killAll();
+    }
+
+    /**
+     * The test also covers three special cases. The addresses of two initial members use spellings of localhost that
+     * the current version normalizes. The journal of one member is corrupted before its upgrade, and that member
+     * recovers the lost data from its peers. Snapshots are sent in both directions between the versions.
+     */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void members_are_upgraded_and_downgraded_one_by_one_under_load(String version) throws IOException {
+        List<Integer> ports = IntStream.of(Ports.free(3)).boxed().toList();
+        cluster.configure("1=127.0.0.1:%d,2=localhost:%d,3=LocalHost:%d".formatted(ports.toArray()));
+        for (int id = 1; id <= 3; id++) {
+            cluster.start(id, earlier(version));
+        }
+        cluster.startClient("then", 4, earlier(version));
+        cluster.startClient("now", 4, today(version));
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id);
+        }
+
+        cluster.replace(1, today(version));
+        cluster.kill(2);
+        damage(2);
+        cluster.replace(2, today(version));
+        assertThat(cluster.log(2)).contains("is damaged");
+        cluster.replace(3, today(version));
+        for (int id = 1; id <= 3; id++) {
+            cluster.replace(id, earlier(version));
+        }
+
+        cluster.stopClientsAndVerify();
+    }
+
+    /**
+     * Runs with the earlier versions that have a fixed membership. These versions cannot read membership changes in the
+     * log.
+     */
+    @ParameterizedTest
+    @MethodSource("versionsWithFixedMembers")
+    void a_member_of_an_earlier_version_participates_until_the_membership_changes(String version) throws IOException {
+        List<String> addresses = Ports.freeAddresses(4);
+        cluster.configure("1=%s,2=%s,3=%s".formatted(addresses.toArray()));
+        cluster.start(1, today(version));
+        cluster.start(2, today(version));
+        cluster.start(3, earlier(version));
+        cluster.startClient("now", 4, today(version));
+        cluster.awaitMore();
+        // Restart member 3 in case it is the leader, because a joining node cannot follow a leader that runs the
+        // earlier version.
+        cluster.kill(3);
+        cluster.awaitMore();
+        cluster.start(3, earlier(version));
+        cluster.awaitCaughtUp(3);
+        try (PaxosNode<String, String> added = PaxosNode.builder(new Lanes(), Codec.utf8(), Codec.utf8())
+                .join(new Member(4, addresses.get(3)), addresses.get(0))
+                .storage(FileStorage.at(cluster.directory(4)))
+                .transport(NettyTransport.tcp())
+                .start()) {
+            MembershipChange change = added.members().add(4);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(change.progress().why())
+                            .containsPattern("node 3[ ,]")
+                            .contains("runs a version of the library that does not support membership changes"));
+            cluster.awaitMore();
+            cluster.kill(3);
+            assertThat(change.future().join()).containsExactly(1, 2, 3, 4);
+            cluster.awaitMore();
+
+            cluster.start(3, earlier(version));
+            await().atMost(TIMEOUT)
+                    .until(() -> cluster.log(3).contains("start it with the library of the other members"));
+            cluster.kill(3);
+            cluster.start(3, today(version));
+            cluster.awaitCaughtUp(3);
+        }
+    }
+
+    /**
+     * The client keeps running during the upgrade, because the client's session is part of the stored data that the new
+     * version must read.
+     */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void a_command_that_was_executed_without_a_response_is_not_executed_again(String version) throws IOException {
+        executeOneWithoutAnswer(version);
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("versions")
+    void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands(String version) throws IOException {
+        executeOneWithoutAnswer(version);
+        long open = cluster.acknowledged().values().iterator().next() + 1;
+        CommandLocation torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
+        try (RandomAccessFile journal = new RandomAccessFile(torn.file().toFile(), "rw")) {
+            journal.seek(torn.at() + 3);
+            journal.write(new byte[Math.toIntExact(journal.length() - torn.at() - 3)]);
+        }
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
+        assertThat(cluster.log(1)).contains("an unfinished write");
+    }
+
+    /**
+     * Runs a single-member cluster. The member takes a snapshot, executes more commands, and then halts in the middle
+     * of a command.
+     */
+    private void executeOneWithoutAnswer(String version) throws IOException {
+        cluster.configure("1=" + Ports.freeAddresses(1).get(0));
+        cluster.start(1, earlier(version));
+        cluster.startClient("then", 1, earlier(version));
+        cluster.awaitMore();
+        assertThat(cluster.member(1).ask("snapshot")).isNotEqualTo("0");
+        cluster.awaitMore();
+        assertThat(cluster.member(1).ask("halt")).isEqualTo("at the next command");
+        assertThat(cluster.member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
+    }
+
+    /**
+     * The cluster has a single member, so no other member can repair the data. The client's session must also survive
+     * the upgrade.
+     */
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void the_data_of_each_service_opens_intact_after_a_kill(String version) throws IOException, SQLException {
+        bootstrap(1, earlier(version), services(version));
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
+        if (Version.hasIntegrations(version)) {
+            jdbc.createTrigger(); // Only a database in format 2 accepts this write.
+            awaitFirstWritesTrimmed(Stream.concat(STORES.stream(), INTEGRATIONS.stream()).toList());
+        }
+        snapshot(1);
+        cluster.awaitMore();
+        cluster.kill(1);
+
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        // The next start reads the data that the current version rewrote during its first start.
+        cluster.kill(1);
+        cluster.start(1, today(version));
+        cluster.awaitMore();
+        cluster.stopClientsAndVerify();
+        if (Version.hasIntegrations(version)) {
+            jdbc.assertTriggerCountedEachStep();
+        }
+    }
+
+    /** Waits until each service of member 1 has deleted a segment that holds some of its writes. */
+    private void awaitFirstWritesTrimmed(List<ServiceKind> services) throws IOException {
+        Map<ServiceKind, List<Path>> written = new TreeMap<>();
+        for (ServiceKind service : services) {
+            written.put(service, segmentsWith(1, service, "then" + service));
+        }
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            cluster.awaitMore();
+            snapshot(1);
+            // The list is empty if the service had already trimmed all its writes.
+            written.values().removeIf(files -> files.isEmpty() || files.stream().anyMatch(Files::notExists));
+            assertThat(written).isEmpty();
+        });
+    }
+
+    /**
+     * Members that were started with {@code cluster(...)} keep their ids. Member 2 loses the data of those services
+     * during its upgrade, so it must replace itself in a cluster that runs both versions.
+     */
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void each_service_is_upgraded_member_by_member_under_load(String version) throws IOException {
+        // Ranges on disk also exercise hosts and ranges, and RocksDB exercises stores, so those services are left out.
+        List<ServiceKind> services = Version.hasIntegrations(version)
+                ? Stream.concat(Stream.of(ServiceKind.SQL), INTEGRATIONS.stream()).toList()
+                : services(version);
+        bootstrap(3, earlier(version), services);
+        cluster.startClient("then", 2, earlier(version));
+        cluster.startClient("now", 1, today(version));
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
+        snapshot(1); // Only member 1 is asked for a snapshot. The other members restart from their journals alone.
+
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id % 3 + 1);
+            String ids = cluster.member(id).ask("assigned ids");
+            if (id == 2 && Version.hasIntegrations(version)) {
+                cluster.kill(id);
+                for (ServiceKind service : INTEGRATIONS) {
+                    Files.move(cluster.directory(id).resolve(service.name()), place.resolve("lost-" + service));
+                }
+                cluster.replace(id, today(version));
+                assertThat(cluster.member(id).ask("assigned ids").split(",", -1))
+                        .hasSameSizeAs(INTEGRATIONS)
+                        .doesNotContain("1", "2", "3");
+                continue;
+            }
+            cluster.replace(id, today(version));
+            assertThat(cluster.member(id).ask("assigned ids")).isEqualTo(ids);
+        }
+        cluster.stopClientsAndVerify();
+    }
+
+    /** The snapshots contain RocksDB's files, a SQL database in format 2, locks and cursors. */
+    @ParameterizedTest
+    @MethodSource("versionsWithIntegrations")
+    void snapshots_of_rocksdb_and_sql_are_installed_by_the_other_version(String version) throws SQLException {
+        List<ServiceKind> stores = List.of(ServiceKind.SQL, ServiceKind.ROCKS_JSON);
+        bootstrap(3, earlier(version), stores);
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id);
+        }
+        JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
+        jdbc.createTrigger();
+
+        catchUpBySnapshot(1, stores, today(version), earlier(version));
+        catchUpBySnapshot(1, stores, earlier(version), today(version));
+        cluster.stopClientsAndVerify();
+        jdbc.assertTriggerCountedEachStep();
+    }
+
+    /**
+     * Throughout the test, clients of both versions write, and so do the members themselves. Member 1 is upgraded
+     * first, and is then rolled back. It is upgraded again after the other members. After that last upgrade, the SQL
+     * database writes its commands to the log in a newer format (format 2).
+     */
+    @ParameterizedTest
+    @MethodSource("versionsWithSqlFormat1")
+    void stores_install_snapshots_from_the_other_version_and_sql_switches_its_format(String version) throws Exception {
+        bootstrap(3, earlier(version), STORES);
+        cluster.startClient("then", 2, earlier(version));
+        cluster.startClient("now", 1, today(version));
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id);
+        }
+        JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
+        jdbc.assertWritesAreRefused();
+
+        catchUpBySnapshot(1, STORES, today(version), earlier(version));
+        catchUpBySnapshot(1, STORES, earlier(version), today(version));
+        // The command "set up" runs the SQL migrations again. It must succeed although they are already applied.
+        assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE);
+        jdbc.assertWritesAreRefused();
+
+        cluster.replace(1, today(version));
+        jdbc.createTrigger();
+        jdbc.writeWithoutPauseDuring(() -> {
+            cluster.awaitMore();
+            cluster.awaitOwnWrites();
+        });
+
+        cluster.awaitCaughtUp(1);
+        cluster.stop(1);
+        cluster.start(1, earlier(version));
+        assertThat(cluster.member(1).awaitEnd()).isNotZero();
+        assertThat(cluster.log(1)).contains("level 8: start it with the library of the other members");
+        cluster.start(1, today(version));
+        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
+        cluster.awaitOwnWrites();
+        cluster.stopClientsAndVerify();
+        jdbc.assertTriggerCountedEachStep();
+    }
+
+    /**
+     * Keeps a member down until the commands that it missed are gone from the disks and the memory of the two other
+     * members.
+     */
+    private void catchUpBySnapshot(int lagging, List<ServiceKind> stores, Version ofLagging, Version ofOthers) {
+        cluster.stop(lagging);
+        // A lane (a client's sequence of numbered commands) has at most one command in flight. If n is the lane's last
+        // acknowledged number, command n + 2 has therefore not been proposed yet, and the stopped member will miss it.
+        Map<String, Long> acknowledged = cluster.acknowledged();
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            if (id != lagging) {
+                cluster.awaitCaughtUp(id);
+                for (ServiceKind store : stores) {
+                    String lane = "then" + store + 1;
+                    awaitTrimmed(id, store, lane + " " + (Objects.requireNonNull(acknowledged.get(lane)) + 2) + ";");
+                }
+                if (Version.hasIntegrations(ofLagging.name()) || Version.hasIntegrations(ofOthers.name())) {
+                    // The restart leaves no majority. In format 2, a SqlClient retries for only 10 s, whatever its
+                    // deadline is, and a JVM may need longer to start.
+                    cluster.replaceWithoutClients(id, ofOthers);
+                } else {
+                    cluster.stop(id);
+                    cluster.start(id, ofOthers);
+                }
+                cluster.awaitMore();
+            }
+        }
+        cluster.start(lagging, ofLagging);
+        cluster.awaitCaughtUp(lagging);
+        await("member " + lagging + " has reported a snapshot install to its listener")
+                .atMost(MixedCluster.TIMEOUT)
+                .until(() -> !cluster.member(lagging).ask("installs").equals("0"));
+        cluster.awaitOwnWrites();
+    }
+
+    /**
+     * Takes snapshots until the journal no longer contains the given command. One snapshot may not be enough, because
+     * trimming deletes only complete segments.
+     */
+    private void awaitTrimmed(int id, ServiceKind store, String command) {
+        await("member " + id + " has trimmed " + command).atMost(TIMEOUT).until(() -> {
+            snapshot(id);
+            if (segmentsWith(id, store, command).isEmpty()) {
+                return true;
+            }
+            cluster.awaitMore();
+            return false;
+        });
+    }
+
+    /** {@return the segments of a service's journal that contain a text} */
+    private List<Path> segmentsWith(int id, ServiceKind service, String text) throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path segment : segments(cluster.directory(id).resolve(service.name()).resolve("log"))) {
+            try {
+                if (Files.readString(segment, ISO_8859_1).contains(text)) {
+                    found.add(segment);
+                }
+            } catch (NoSuchFileException trimmed) {
+                // The member has deleted the segment since it was listed.
+            }
+        }
+        return found;
+    }
+
+    private static List<Path> segments(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.getFileName().toString().startsWith("journal-"))
+                    .toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void a_node_joins_through_a_member_of_the_other_version(String version) {
+        List<String> addresses = Ports.freeAddresses(4);
+        cluster.configureServices("STORE/1=%s,2=%s".formatted(addresses.toArray()));
+        cluster.start(1, earlier(version));
+        cluster.start(2, earlier(version));
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        snapshot(1);
+        snapshot(2);
+
+        cluster.join(3, today(version), addresses.get(2), addresses.get(0));
+        cluster.awaitCaughtUp(3);
+        cluster.join(4, earlier(version), addresses.get(3), addresses.get(2));
+        cluster.awaitCaughtUp(4);
+        cluster.replace(1, today(version)); // During the restart, the quorum needs both new members.
+        cluster.stopClientsAndVerify();
+    }
+
+    private void bootstrap(int size, Version version, List<ServiceKind> services) {
+        Iterator<String> addresses = Ports.freeAddresses(size * services.size()).iterator();
+        StringJoiner founders = new StringJoiner(";");
+        for (ServiceKind service : services) {
+            founders.add(IntStream.rangeClosed(1, size)
+                    .mapToObj(id -> id + "=" + addresses.next())
+                    .collect(Collectors.joining(",", service + "/", "")));
+        }
+        cluster.configureServices(founders.toString());
+        for (int id = 1; id <= size; id++) {
+            cluster.start(id, version);
+        }
+        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
+    }
+
+    private void snapshot(int id) {
+        assertThat(cluster.member(id).ask("snapshot")).isEqualTo(ServiceMember.DONE);
+    }
+
+    private record CommandLocation(Path file, long at) {}
+
+    /**
+     * Corrupts one byte of a command in a member's journal. The member has voted for this command, and it is not the
+     * last command in the journal.
+     */
+    private void damage(int id) throws IOException {
+        NavigableMap<Long, CommandLocation> commands = find(id, "then1 (\\d+);");
+        CommandLocation damaged =
+                Objects.requireNonNull(commands.lowerEntry(commands.lastKey())).getValue();
+        try (RandomAccessFile journal = new RandomAccessFile(damaged.file().toFile(), "rw")) {
+            journal.seek(damaged.at());
+            journal.write('T');
+        }
+    }
+
+    /** {@return the locations of the matching commands in a member's journal, by command number} */
+    private NavigableMap<Long, CommandLocation> find(int id, String command) throws IOException {
+        NavigableMap<Long, CommandLocation> found = new TreeMap<>();
+        for (Path file : segments(cluster.directory(id))) {
+            Matcher commands = Pattern.compile(command).matcher(Files.readString(file, ISO_8859_1));
+            while (commands.find()) {
+                found.put(Long.parseLong(commands.group(1)), new CommandLocation(file, commands.start()));
+            }
+        }
+        assertThat(found).as("%s in the journal of member %d", command, id).isNotEmpty();
+        return found;
+    }
+}

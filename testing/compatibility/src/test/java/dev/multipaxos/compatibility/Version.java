@@ -1,0 +1,148 @@
+package dev.multipaxos.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.codecs.Json;
+import dev.multipaxos.locks.Locks;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.rocksdb.RocksStore;
+import dev.multipaxos.sql.SqlDatabase;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+
+/**
+ * A version of the library, as a class path for the test programs. The class path contains the library's jars, the
+ * library's dependencies and the test programs. The programs are compiled for an earlier version, but they can run with
+ * any version.
+ */
+record Version(String name, List<Path> classPath) {
+
+    static final Path EARLIER = Path.of("src/test/earlier");
+    private static final Path SOURCES = Path.of("src/test/java/dev/multipaxos/compatibility");
+    private static final List<String> NODE_PROGRAMS = List.of("Lanes", "LanesMember", "LanesClient");
+    private static final List<String> SERVICE_PROGRAMS = List.of(
+            "Service",
+            "ServiceKind",
+            "ServiceMember",
+            "ServiceClient",
+            "StoredLanes",
+            "StoreService",
+            "HostService",
+            "SqlService",
+            "EmbeddedWriter",
+            "RangesService");
+    private static final List<String> INTEGRATION_PROGRAMS = List.of(
+            "DiskRangesService", "JsonService", "JsonMessage", "RocksLanes", "HeapLanes", "LockChecker", "CursorChecker");
+
+    /** {@return the names of all earlier versions whose jars are kept} */
+    static List<String> earlier() throws IOException {
+        try (Stream<Path> places = Files.list(EARLIER)) {
+            return places.filter(Files::isDirectory)
+                    .map(place -> place.getFileName().toString())
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** {@return the earlier version with the given name} */
+    static Version earlier(String name, Path programs) {
+        return with(
+                name,
+                Stream.of("core", "storage", "transport-netty", "sql", "ranges", "rocksdb", "locks", "codecs")
+                        .map(module -> jar(name, module))
+                        .filter(Files::exists)
+                        .toList(),
+                programs);
+    }
+
+    /** {@return whether an earlier version has membership changes, durable state machines, hosts, SQL and ranges} */
+    static boolean hasServices(String name) {
+        return Files.exists(jar(name, "ranges"));
+    }
+
+    /**
+     * {@return whether an earlier version has RocksDB, locks, JSON codecs and the shaded jar} Such a version also has
+     * the change feed, {@code cluster(...)} and SQL format 2.
+     */
+    static boolean hasIntegrations(String name) {
+        return Files.exists(jar(name, "rocksdb"));
+    }
+
+    static Path jar(String name, String module) {
+        return EARLIER.resolve(name).resolve("paxos-" + module + ".jar");
+    }
+
+    /** {@return the version that this build has compiled} */
+    static Version today(Path programs) {
+        return with("today", library(), programs);
+    }
+
+    private static Version with(String name, List<Path> library, Path programs) {
+        List<Path> all = new ArrayList<>(library);
+        all.add(programs);
+        List<Path> own = new ArrayList<>(library());
+        own.add(location(Version.class));
+        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .map(Path::of)
+                .filter(part -> !own.contains(part.toAbsolutePath()))
+                .forEach(all::add);
+        return new Version(name, all.stream().map(Path::toAbsolutePath).toList());
+    }
+
+    private static List<Path> library() {
+        return Stream.of(
+                        PaxosNode.class,
+                        FileStorage.class,
+                        NettyTransport.class,
+                        SqlDatabase.class,
+                        Ranges.class,
+                        RocksStore.class,
+                        Locks.class,
+                        Json.class)
+                .map(Version::location)
+                .toList();
+    }
+
+    /** {@return the jar or directory from which a class was loaded} */
+    static Path location(Class<?> type) {
+        try {
+            return Path.of(
+                    type.getProtectionDomain().getCodeSource().getLocation().toURI());
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Compiles the programs for this version. */
+    void compile(Path programs) {
+        List<String> sources = new ArrayList<>(NODE_PROGRAMS);
+        if (hasServices(name)) {
+            sources.addAll(SERVICE_PROGRAMS);
+        }
+        if (hasIntegrations(name)) {
+            sources.addAll(INTEGRATION_PROGRAMS);
+        }
+        // Inline string concatenation saves each process the generation of classes at startup.
+        List<String> arguments = new ArrayList<>(List.of(
+                "-proc:none", "-nowarn", "-XDstringConcat=inline", "-d", programs.toString(), "-cp", classPathText()));
+        sources.forEach(source -> arguments.add(SOURCES.resolve(source + ".java").toString()));
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .as("exit code of the compiler for %s", name)
+                .isZero();
+    }
+
+    String classPathText() {
+        return String.join(
+                File.pathSeparator, classPath.stream().map(Path::toString).toList());
+    }
+}
