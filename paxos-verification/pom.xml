@@ -70,6 +70,21 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-test</id>
+            <configuration>
+              <!-- Most of these tests wait for elections and timeouts, so four classes run at a time. -->
+              <properties>
+                <configurationParameters>
+                  junit.jupiter.execution.parallel.enabled = true
+                  junit.jupiter.execution.parallel.mode.classes.default = concurrent
+                  junit.jupiter.execution.parallel.config.strategy = fixed
+                  junit.jupiter.execution.parallel.config.fixed.parallelism = 4
+                  junit.jupiter.execution.parallel.config.fixed.max-pool-size = 4
+                </configurationParameters>
+              </properties>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Runs in one JVM, which uses all processors. Each bug has its own classes, which run too briefly for the optimizing compiler. -->
             <id>planted-bugs</id>
             <phase>${planted-bugs.phase}</phase>

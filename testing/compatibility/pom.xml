@@ -134,9 +134,6 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
-          <includes>
-            <include>${examples.processes}</include>
-          </includes>
         </configuration>
         <executions>
           <execution>

@@ -52,7 +52,7 @@
     </dependency>
     <dependency>
       <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-locks</artifactId>
+      <artifactId>paxos-compatibility</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
@@ -109,7 +109,7 @@
               <skip>${skipTests}</skip>
               <mainClass>dev.multipaxos.reports.SlowestTests</mainClass>
               <arguments>
-                <argument>${project.parent.basedir}</argument>
+                <argument>${project.basedir}/../..</argument>
                 <argument>${maven.build.timestamp}</argument>
               </arguments>
             </configuration>

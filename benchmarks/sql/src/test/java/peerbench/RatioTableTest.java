@@ -58,6 +58,9 @@ class RatioTableTest {
     private List<String> ratios() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         RatioTable.print(rows, new PrintStream(out, true, StandardCharsets.UTF_8));
-        return out.toString(StandardCharsets.UTF_8).lines().filter(line -> line.contains(" / ")).toList();
+        return out.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.contains(" / "))
+                .toList();
     }
 }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that an application callback can block, throw or close the node without stalling the protocol. */
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // The tests check only the effects of the callbacks.
+@Isolated("inspects all threads")
 class CallbacksTest {
 
     private static final Duration SHORT = Duration.ofMillis(100);

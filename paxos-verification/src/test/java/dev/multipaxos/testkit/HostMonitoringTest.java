@@ -31,10 +31,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** Tests the health, the meters and the log of real hosts. */
 @Timeout(180)
+@Isolated("reads the log")
 class HostMonitoringTest {
 
     private static final int GROUPS = 30;

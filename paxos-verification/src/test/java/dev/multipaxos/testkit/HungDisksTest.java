@@ -18,11 +18,13 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests disks that hang. A disk is fast at first, so the event loop calls fsync itself instead of leaving it to the
  * journal thread.
  */
+@Isolated("pauses the JVM to collect garbage")
 class HungDisksTest {
 
     /**

@@ -20,10 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests bursts of calls whose responses together are far larger than a server's queues. */
+@Isolated("needs much of the heap")
 class LargeResponsesTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final Timing TIMING = Timing.defaults().withCallDeadline(DEADLINE);

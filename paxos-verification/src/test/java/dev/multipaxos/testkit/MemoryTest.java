@@ -25,9 +25,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests how much memory nodes with file storage retain, and for how long. */
 @Timeout(180)
+@Isolated("pauses the JVM to collect garbage")
 class MemoryTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

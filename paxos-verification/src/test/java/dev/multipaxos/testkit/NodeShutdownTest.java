@@ -19,9 +19,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests how nodes stop, and that a failed start releases its resources. */
 @Timeout(120)
+@Isolated("inspects all threads")
 class NodeShutdownTest {
 
     @Test

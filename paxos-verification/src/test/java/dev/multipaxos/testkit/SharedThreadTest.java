@@ -14,11 +14,13 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a node behaves the same whether its event loop runs on the transport's thread or on its own thread. */
 @Timeout(120)
+@Isolated("inspects all threads")
 class SharedThreadTest {
 
     private static NettyTransport transport(boolean shares) {

@@ -20,9 +20,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the meeting room example of {@code docs/guide/state-machines.md}. */
+@Tag("slow")
 class RoomsTest {
 
     private record At(long slot, Instant logTime, long session) implements StateMachine.Context {}

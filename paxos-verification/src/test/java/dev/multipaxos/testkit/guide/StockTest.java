@@ -7,11 +7,13 @@ import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.Workload;
 import java.time.Instant;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Runs the version example of {@code docs/guide/testing-your-state-machine.md}: the old behaviour, the new behaviour,
  * and the transition between them.
  */
+@Tag("slow")
 class StockTest {
 
     /** Every member runs version {@code before} until slot 50, and version {@code after} from then on. */

@@ -122,7 +122,9 @@ class PublicApiTest {
         List<JApiClass> compared = new JarArchiveComparator(options).compare(then, now);
 
         assertThat(compared).hasSizeGreaterThan(100);
-        assertThat(compared.stream().flatMap(type -> type.getOldClass().stream()).map(CtClass::getPackageName))
+        assertThat(compared.stream()
+                        .flatMap(type -> type.getOldClass().stream())
+                        .map(CtClass::getPackageName))
                 .as("the compared packages")
                 .containsAll(exported);
         assertThat(breaks(compared, JApiCompatibilityChange::isBinaryCompatible))
@@ -147,7 +149,9 @@ class PublicApiTest {
 
     private static List<Path> jars(Path version) throws IOException {
         try (Stream<Path> files = Files.list(version)) {
-            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(".jar"))
+                    .sorted()
+                    .toList();
         }
     }
 

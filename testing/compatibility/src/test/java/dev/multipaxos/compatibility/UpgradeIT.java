@@ -254,7 +254,8 @@ class UpgradeIT {
         JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
         if (Version.hasIntegrations(version)) {
             jdbc.createTrigger(); // Only a database in format 2 accepts this write.
-            awaitFirstWritesTrimmed(Stream.concat(STORES.stream(), INTEGRATIONS.stream()).toList());
+            awaitFirstWritesTrimmed(
+                    Stream.concat(STORES.stream(), INTEGRATIONS.stream()).toList());
         }
         snapshot(1);
         cluster.awaitMore();
@@ -297,7 +298,8 @@ class UpgradeIT {
     void each_service_is_upgraded_member_by_member_under_load(String version) throws IOException {
         // Ranges on disk also exercise hosts and ranges, and RocksDB exercises stores, so those services are left out.
         List<ServiceKind> services = Version.hasIntegrations(version)
-                ? Stream.concat(Stream.of(ServiceKind.SQL), INTEGRATIONS.stream()).toList()
+                ? Stream.concat(Stream.of(ServiceKind.SQL), INTEGRATIONS.stream())
+                        .toList()
                 : services(version);
         bootstrap(3, earlier(version), services);
         cluster.startClient("then", 2, earlier(version));
@@ -443,7 +445,8 @@ class UpgradeIT {
     /** {@return the segments of a service's journal that contain a text} */
     private List<Path> segmentsWith(int id, ServiceKind service, String text) throws IOException {
         List<Path> found = new ArrayList<>();
-        for (Path segment : segments(cluster.directory(id).resolve(service.name()).resolve("log"))) {
+        for (Path segment :
+                segments(cluster.directory(id).resolve(service.name()).resolve("log"))) {
             try {
                 if (Files.readString(segment, ISO_8859_1).contains(text)) {
                     found.add(segment);

@@ -42,7 +42,13 @@ record Version(String name, List<Path> classPath) {
             "EmbeddedWriter",
             "RangesService");
     private static final List<String> INTEGRATION_PROGRAMS = List.of(
-            "DiskRangesService", "JsonService", "JsonMessage", "RocksLanes", "HeapLanes", "LockChecker", "CursorChecker");
+            "DiskRangesService",
+            "JsonService",
+            "JsonMessage",
+            "RocksLanes",
+            "HeapLanes",
+            "LockChecker",
+            "CursorChecker");
 
     /** {@return the names of all earlier versions whose jars are kept} */
     static List<String> earlier() throws IOException {
@@ -135,7 +141,8 @@ record Version(String name, List<Path> classPath) {
         // Inline string concatenation saves each process the generation of classes at startup.
         List<String> arguments = new ArrayList<>(List.of(
                 "-proc:none", "-nowarn", "-XDstringConcat=inline", "-d", programs.toString(), "-cp", classPathText()));
-        sources.forEach(source -> arguments.add(SOURCES.resolve(source + ".java").toString()));
+        sources.forEach(
+                source -> arguments.add(SOURCES.resolve(source + ".java").toString()));
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .as("exit code of the compiler for %s", name)
                 .isZero();
