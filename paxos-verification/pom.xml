@@ -80,6 +80,7 @@
                   junit.jupiter.execution.parallel.config.strategy = fixed
                   junit.jupiter.execution.parallel.config.fixed.parallelism = 4
                   junit.jupiter.execution.parallel.config.fixed.max-pool-size = 4
+                  junit.jupiter.extensions.autodetection.enabled = ${maven.test.redirectTestOutputToFile}
                 </configurationParameters>
               </properties>
             </configuration>

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -81,8 +82,9 @@ class ManifestIT {
     private static Object at(Object from, String... way) {
         Object found = from;
         for (String step : way) {
-            found = found instanceof List<?> list ? list.get(Integer.parseInt(step)) : ((Map<?, ?>) found).get(step);
-            assertThat(found).as("%s in %s", step, List.of(way)).isNotNull();
+            Object next =
+                    found instanceof List<?> list ? list.get(Integer.parseInt(step)) : ((Map<?, ?>) found).get(step);
+            found = Objects.requireNonNull(next, () -> step + " in " + List.of(way));
         }
         return found;
     }
