@@ -298,8 +298,11 @@ final class HostRecovery {
 
         boolean isKnownToAll() {
             int leader = world.leader(group.name());
+            // A replica may have moved since the check began, to give a new host its share.
+            GroupEntry current = world.catalog().group(group.id());
             return leader != 0
-                    && fullHosts(group).stream()
+                    && current != null
+                    && fullHosts(current).stream()
                             .map(id -> world.host(id).running(group.name()))
                             .allMatch(open -> open != null
                                     && Placement.hostOf(open.node().replica().leader()) == leader
