@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -15,36 +16,34 @@ import org.junit.jupiter.api.Test;
 class ForeignStateTest {
 
     /**
-     * Runs several seeds, and returns how often each fault and each notable situation occurred. A run throws if a node
-     * accepts the state of another cluster.
+     * Runs the given number of seeds, and then further seeds until the tested situation has occurred often enough.
+     * Which seeds reach it depends on the timing of messages. A run throws if a node accepts another cluster's state.
      */
-    private static Coverage run(Fault fault, int seeds) {
+    private static void runUntil(Fault fault, int seeds, Predicate<Coverage> oftenEnough) {
         SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))
                 .withForced(Set.of(fault))
                 .withUnboundedEvery(0);
         Coverage coverage = new Coverage();
-        for (long seed = 1; seed <= seeds; seed++) {
+        for (long seed = 1; seed <= seeds || !oftenEnough.test(coverage); seed++) {
+            assertThat(seed).as("seeds needed to reach the situation").isLessThanOrEqualTo(5L * seeds);
             coverage.add(new Simulation(seed, config).run(4_000).coverage());
         }
-        return coverage;
     }
 
     @Test
     void no_node_starts_on_a_foreign_store() {
-        assertThat(run(Fault.FOREIGN_STORE, 5).count(Situation.FOREIGN_STORE_REFUSED))
-                .isGreaterThan(10);
+        runUntil(Fault.FOREIGN_STORE, 5, coverage -> coverage.count(Situation.FOREIGN_STORE_REFUSED) > 10);
     }
 
     @Test
     void no_node_admits_a_foreign_directory() {
-        assertThat(run(Fault.FOREIGN_DIRECTORY, 5).count(Situation.FOREIGN_DIRECTORY_REFUSED))
-                .isGreaterThan(3);
+        runUntil(Fault.FOREIGN_DIRECTORY, 5, coverage -> coverage.count(Situation.FOREIGN_DIRECTORY_REFUSED) > 3);
     }
 
     /** The joining node holds the state of another cluster. It announces that state and offers it to the members. */
     @Test
     void no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster() {
-        assertThat(run(Fault.FOREIGN_JOINER, 5).count(Fault.FOREIGN_JOINER)).isGreaterThan(10);
+        runUntil(Fault.FOREIGN_JOINER, 5, coverage -> coverage.count(Fault.FOREIGN_JOINER) > 10);
     }
 
     /**
@@ -64,7 +63,6 @@ class ForeignStateTest {
      */
     @Test
     void no_node_admits_a_stale_data_directory_that_was_started_many_times() {
-        assertThat(run(Fault.OLD_DISK, 20).count(Situation.OLD_COPY_STARTED_OFTEN))
-                .isGreaterThan(1);
+        runUntil(Fault.OLD_DISK, 20, coverage -> coverage.count(Situation.OLD_COPY_STARTED_OFTEN) > 1);
     }
 }
