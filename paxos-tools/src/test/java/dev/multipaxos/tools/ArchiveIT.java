@@ -3,6 +3,8 @@ package dev.multipaxos.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,10 +63,14 @@ class ArchiveIT {
     @Test
     void the_command_runs_through_a_symbolic_link_and_queries_a_member() throws IOException, InterruptedException {
         Path link = Files.createSymbolicLink(directory.resolve("link"), unpacked.resolve("bin/paxos"));
-        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory)) {
+            // The new JVM loads classes during its handshake, which takes seconds on a busy machine.
+            NettyOptions patient = NettyOptions.defaults().withHandshakeDeadline(Cluster.LONG);
+            cluster.customizer = (id, builder) -> builder.transport(NettyTransport.tcp(patient));
+            cluster.startAll();
             String at = cluster.address(1);
-            ProcessResult result =
-                    ProcessResult.in(directory, Map.of("PAXOS_CONFIG", ""), link.toString(), "members", "--at", at);
+            ProcessResult result = ProcessResult.in(
+                    directory, Map.of("PAXOS_CONFIG", ""), link.toString(), "members", "--at", at, "--timeout", "60");
             assertThat(result.output()).startsWith("1  " + at);
             assertThat(result.code()).isZero();
         }

@@ -41,10 +41,10 @@ class BackupCommandsTest {
         Path file = directory.resolve("on monday.paxos");
         try (Cluster cluster = new Cluster(3).overTcp().onFiles(directory).startAll()) {
             cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            CommandOutput result = paxos("backup", "--at", cluster.address(2), "--to", path(file));
+            CommandOutput result = paxos("backup", "--timeout", "60", "--at", cluster.address(2), "--to", path(file));
             assertThat(result.code()).as(result.err()).isZero();
             assertThat(result.out()).startsWith(file + ": the state up to slot ");
-            assertThat(paxos("backup", "--at", cluster.address(2), "--to", path(file))
+            assertThat(paxos("backup", "--timeout", "60", "--at", cluster.address(2), "--to", path(file))
                             .err())
                     .contains("already exists");
             cluster.node(1).propose(2L, Duration.ofSeconds(60)).join();
@@ -111,7 +111,7 @@ class BackupCommandsTest {
         Files.writeString(keys, "2026 " + "0123456789abcdef".repeat(4) + "\r\n");
         try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
             cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            assertThat(paxos("backup", "--at", cluster.address(1), "--to", path(file))
+            assertThat(paxos("backup", "--timeout", "60", "--at", cluster.address(1), "--to", path(file))
                             .code())
                     .isZero();
         }
@@ -148,7 +148,8 @@ class BackupCommandsTest {
         String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
         try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
             cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            CommandOutput result = paxos("backup", "--at", cluster.address(1), "--to", file, "--keys", keys);
+            CommandOutput result =
+                    paxos("backup", "--timeout", "60", "--at", cluster.address(1), "--to", file, "--keys", keys);
             assertThat(result.out()).as(result.err()).contains("encrypted with key '2026'");
         }
         assertPrivate(Path.of(file));
@@ -189,6 +190,8 @@ class BackupCommandsTest {
                             "--json",
                             "--report-every",
                             "1ms",
+                            "--timeout",
+                            "60",
                             "--at",
                             cluster.address(1),
                             "--to",

@@ -18,11 +18,13 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Checks that the contract (the test suite for transports) detects broken transports. Each broken transport has one
  * bug.
  */
+@Isolated("the contract inspects all threads")
 class BrokenTransportsTest {
 
     /** Releases the threads that the broken transports leak. */

@@ -13,11 +13,13 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs the transport contract (the test suite that every transport must pass) on the Netty transport over loopback. The
  * test client implements the framing that {@code docs/internals/transport.md} describes.
  */
+@Isolated("the contract inspects all threads")
 class NettyTransportContractTest extends TransportContract {
 
     @Override
