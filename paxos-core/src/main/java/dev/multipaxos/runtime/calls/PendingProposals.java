@@ -259,8 +259,7 @@ public final class PendingProposals {
     /**
      * Resends the commands that are in flight. This is needed after this node has skipped slots by installing a
      * snapshot, because the commands may have been executed in those slots without this node seeing the results. If a
-     * resent command was already executed, the session table returns the stored result. Commands are also resent on a
-     * new connection to the leader.
+     * resent command was already executed, the session table returns the stored result.
      */
     public void sendAgain() {
         openings = 0;

@@ -261,7 +261,7 @@ public final class PendingReads {
         pausedNanos = nowNanos;
     }
 
-    /** Requeues the requests that the leader has not responded to, when the leader or its connection is new. */
+    /** Requeues the requests that the previous leader has not responded to. */
     public void leaderChanged() {
         pausing = false;
         askAgain(Long.MIN_VALUE);
