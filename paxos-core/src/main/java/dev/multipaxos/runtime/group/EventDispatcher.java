@@ -204,7 +204,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (news != null) {
             parts.storage().noteNow(news, parts.replica().promised());
         }
-        parts.addresses().learn(hello.contact());
+        parts.addresses().learnFromHandshake(hello.contact());
         if (parts.founding().isOver()) {
             parts.driver().handle(new Input.Met(hello.from(), hello.storageId()));
         }

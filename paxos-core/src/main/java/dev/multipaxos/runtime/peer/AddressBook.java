@@ -52,12 +52,30 @@ public final class AddressBook {
     /** Records a reported address. */
     public void learn(Contact contact) {
         Contact known = contacts.get(contact.node());
-        if (contact.node() == self
-                || contact.address().isEmpty()
-                || register.isRemoved(contact.node())
-                || (known != null && !contact.isNewsAfter(known))) {
+        if (known == null || contact.isNewsAfter(known)) {
+            adopt(contact);
+        }
+    }
+
+    /**
+     * Records the address that a node has announced in an admitted handshake. Two nodes that join with one id can have
+     * the same boot count. The transport receives only from the node that connected last, so this node must also send
+     * to that one. Otherwise neither could complete its join.
+     */
+    public void learnFromHandshake(Contact contact) {
+        Contact known = contacts.get(contact.node());
+        if (known != null && known.bootCount() == contact.bootCount() && !isSame(known.address(), contact.address())) {
+            adopt(contact);
+        } else {
+            learn(contact);
+        }
+    }
+
+    private void adopt(Contact contact) {
+        if (contact.node() == self || contact.address().isEmpty() || register.isRemoved(contact.node())) {
             return;
         }
+        Contact known = contacts.get(contact.node());
         boolean isElsewhere = known == null || !isSame(known.address(), contact.address());
         moved |= begun && isElsewhere && register.members().contains(contact.node());
         contacts.put(contact.node(), contact);
