@@ -5,6 +5,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.GroupAssembly;
@@ -204,6 +205,11 @@ public final class SteppedNode<C, R> {
     /** {@return the protocol state, for inspection only} */
     public Replica replica() {
         return parts.driver().replica();
+    }
+
+    /** {@return the status, like {@link dev.multipaxos.PaxosNode#status}} */
+    public NodeStatus status() {
+        return runtime.group().status();
     }
 
     /** {@return whether a message waits for the disk} */

@@ -7,6 +7,8 @@ import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
@@ -74,8 +76,14 @@ public final class ClusterDiscovery {
     private @Nullable CompletableFuture<DiscoveryRequests.Outcome> idRequest;
     private volatile String reason = "it is contacting the listed addresses";
 
-    /** Binds the port. */
-    ClusterDiscovery(Settings settings, Transport unstarted) throws IOException {
+    /** {@return the discovery, which has bound the port; null if the directory has been used before} */
+    public static @Nullable ClusterDiscovery begin(
+            Settings settings, DurableStorage storage, Transport transport, TimeSource time) throws IOException {
+        Bytes stored = storage.foundingRecord();
+        return stored == null || stored.length() > 0 ? null : new ClusterDiscovery(settings, transport, time);
+    }
+
+    private ClusterDiscovery(Settings settings, Transport unstarted, TimeSource time) throws IOException {
         JoinConfig join = settings.join();
         Limits limits = settings.limits();
         this.settings = settings;
@@ -90,16 +98,16 @@ public final class ClusterDiscovery {
                 shared,
                 join.zone(),
                 settings.isWitness());
-        this.responder = new DiscoveryResponder(settings.group(), self, this::reason);
+        this.responder = new DiscoveryResponder(settings.group(), self, this::reason, time);
         this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
         this.requests = new DiscoveryRequests(transport, settings.group());
-        this.begunNanos = System.nanoTime();
+        this.begunNanos = time.nanoTime();
         this.roundNanos = begunNanos;
         this.polledNanos = begunNanos;
     }
 
     /** {@return why the node is still waiting} Any thread may call this. */
-    String reason() {
+    public String reason() {
         return reason;
     }
 
@@ -115,13 +123,12 @@ public final class ClusterDiscovery {
                         transport.certificateStatus(), SecurityStatus.NONE.encryption(), Instant.now()));
     }
 
-    void close() {
+    public void close() {
         transport.close();
     }
 
     /** {@return the identity; null while the node must wait} */
-    @Nullable
-    Identity poll(long nowNanos) throws WireException {
+    public @Nullable Identity poll(long nowNanos) throws WireException {
         // Time in which the process was paused does not count as listening.
         listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN);
         polledNanos = nowNanos;

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfigCodec;
@@ -30,9 +31,11 @@ final class DiscoveryResponder {
     private final int group;
     private final DiscoveryResponse.Empty self;
     private final Supplier<String> reason;
+    private final TimeSource time;
     private final Map<String, Long> membersSeenNanos = new TreeMap<>(); // guarded by this
 
-    DiscoveryResponder(int group, DiscoveryResponse.Empty self, Supplier<String> reason) {
+    DiscoveryResponder(int group, DiscoveryResponse.Empty self, Supplier<String> reason, TimeSource time) {
+        this.time = time;
         this.group = group;
         this.self = self;
         this.reason = reason;
@@ -70,13 +73,13 @@ final class DiscoveryResponder {
 
     private synchronized void saw(String address) {
         if (membersSeenNanos.size() < Membership.MEMBERS_MAX || membersSeenNanos.containsKey(address)) {
-            membersSeenNanos.put(address, System.nanoTime());
+            membersSeenNanos.put(address, time.nanoTime());
         }
     }
 
     /** {@return the addresses of the members that have recently tried to connect} */
     synchronized Set<String> members() {
-        membersSeenNanos.values().removeIf(seen -> System.nanoTime() - seen > FORGET_NANOS);
+        membersSeenNanos.values().removeIf(seen -> time.nanoTime() - seen > FORGET_NANOS);
         return new TreeSet<>(membersSeenNanos.keySet());
     }
 }

@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
@@ -72,8 +72,7 @@ public final class Launcher<T> {
         try {
             ProtocolBuffers.check();
             transport.check();
-            Bytes stored = storage.foundingRecord();
-            discovery = stored == null || stored.length() > 0 ? null : new ClusterDiscovery(settings, transport);
+            discovery = ClusterDiscovery.begin(settings, storage, transport, TimeSource.SYSTEM);
         } catch (IOException e) {
             steps.abandoned().run();
             throw new PaxosException.StartFailed("the " + settings.kind() + " cannot start: " + e.getMessage(), e);
