@@ -733,6 +733,7 @@
                   <simulation.seeds>2000</simulation.seeds>
                   <network.seeds>100</network.seeds>
                   <sql.seeds>100</sql.seeds>
+                  <membership.seeds>500</membership.seeds>
                   <determinism.seeds>200</determinism.seeds>
                   <determinism.events>20000</determinism.events>
                   <storage.enumeration>full</storage.enumeration>

@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.runtime.membership.FaultTolerance;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +61,7 @@ final class Diagnosis {
             diagnosis.reportStop(status.failure());
         } else {
             diagnosis.checkPeers();
+            diagnosis.checkAddressList();
             diagnosis.checkDisk();
             diagnosis.checkApplyProgress();
             diagnosis.checkLoad();
@@ -90,6 +92,10 @@ final class Diagnosis {
 
     private void checkPeers() {
         List<Integer> awaited = status.membership().awaitedFounders();
+        List<Integer> away = status.membership().members().stream()
+                .filter(Predicate.not(status.peers().connected()::contains))
+                .filter(node -> node != status.node())
+                .toList();
         if (!status.membership().joining().isEmpty()) {
             add(
                     Reason.JOINING,
@@ -105,10 +111,6 @@ final class Diagnosis {
                     "Start those " + noun
                             + "s with the same list of members. After a restore, all need the same backup and --founding name");
         } else if (status.leader() == 0) {
-            List<Integer> away = status.membership().members().stream()
-                    .filter(Predicate.not(status.peers().connected()::contains))
-                    .filter(node -> node != status.node())
-                    .toList();
             boolean servesGroups = host != null && host.groups() > host.leaderless() + host.opening() + host.stopped();
             String what = servesGroups
                     ? "the catalog has no leader, so no group can be created, moved or removed"
@@ -121,6 +123,43 @@ final class Diagnosis {
                                     + " peers each member can reach"
                             : "Start those " + noun + "s, or check the network and search the log for refused"
                                     + " connections");
+        } else if (host == null && !away.isEmpty()) { // A host reports HOSTS_UNREACHABLE instead.
+            reportLostRedundancy(away);
+        }
+    }
+
+    private void reportLostRedundancy(List<Integer> away) {
+        NodeStatus.Members members = status.membership();
+        int spare = FaultTolerance.of(
+                        members.members(),
+                        member -> members.zones().getOrDefault(member, ""),
+                        Math.max(members.phase1(), members.phase2()),
+                        away::contains)
+                .machines();
+        add(
+                Reason.MEMBERS_UNREACHABLE,
+                "members " + away + " are unreachable, so "
+                        + (spare > 0 ? "only " + spare + " more may fail" : "one more failure can stop the cluster"),
+                "Start those members or check the network, and stop no other member. Replace a member that is"
+                        + " permanently lost");
+    }
+
+    private void checkAddressList() {
+        NodeStatus.Members members = status.membership();
+        List<Integer> unlisted = members.unlisted();
+        List<Integer> voters =
+                unlisted.stream().filter(members.members()::contains).toList();
+        if (!voters.isEmpty()) {
+            add(
+                    Reason.ADDRESSES_INCOMPLETE,
+                    "the address list of cluster(…) lacks members " + voters
+                            + ", so the listed machines could bootstrap a second cluster if they lost their disks",
+                    "Add the missing addresses to the list, and restart the " + noun);
+        } else if (!unlisted.isEmpty() && members.joining().isEmpty()) {
+            add(
+                    Reason.ADDRESSES_INCOMPLETE,
+                    "the address list of cluster(…) lacks this " + noun + ", which serves but does not vote yet",
+                    "It votes after running for some minutes. If it is meant to stay, add its address to all lists");
         }
     }
 

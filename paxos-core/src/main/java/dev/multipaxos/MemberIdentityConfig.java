@@ -6,6 +6,8 @@ import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Names;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -90,19 +92,34 @@ record MemberIdentityConfig(
                 List.of(),
                 addresses.stream().map(String::strip).toList(),
                 "",
-                name.strip());
+                name.strip(),
+                true);
     }
 
     /**
-     * {@return the join settings with the zone that was passed to the builder's {@code zone(…)} method} An empty zone
-     * leaves the settings unchanged.
+     * {@return the join settings with the values that were passed to the builder's {@code zone(…)} and {@code
+     * allowBootstrap(…)} methods} An empty zone leaves the zone unchanged.
      */
-    static @Nullable JoinConfig inZone(@Nullable JoinConfig config, String zone) {
-        if (config == null && !zone.isEmpty()) {
+    static @Nullable JoinConfig completed(@Nullable JoinConfig config, String zone, boolean allowsBootstrap) {
+        if (config != null) {
+            JoinConfig zoned = zone.isEmpty() ? config : config.inZone(zone);
+            return allowsBootstrap ? zoned : zoned.withoutBootstrap();
+        } else if (!zone.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(
                     List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
+        } else if (!allowsBootstrap) {
+            throw new PaxosException.InvalidConfiguration(List.of(
+                    "allowBootstrap(false) needs cluster(…) or join(…); member(…) bootstraps on an empty directory"));
         }
-        return config == null || zone.isEmpty() ? config : config.inZone(zone);
+        return null;
+    }
+
+    /** {@return the problems with the file that was passed to the builder's {@code requireMarker(…)} method} */
+    static List<String> markerProblems(@Nullable Path marker) {
+        return marker == null || Files.exists(marker)
+                ? List.of()
+                : List.of("requireMarker: the file " + marker.toAbsolutePath() + " does not exist or is not accessible."
+                        + " Check the data path, and that the volume is mounted. Create the file only on a new volume");
     }
 
     private static List<String> clusterProblems(JoinConfig wanted) {

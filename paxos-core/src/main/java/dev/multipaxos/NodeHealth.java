@@ -88,7 +88,11 @@ public final class NodeHealth {
         /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
         UNSAFE_PLACEMENT(false),
         /** The node has not bootstrapped or joined its cluster yet: {@link NodeStatus.Members#joining}. */
-        JOINING(true);
+        JOINING(true),
+        /** The node cannot reach some of the other members, so fewer members may fail. */
+        MEMBERS_UNREACHABLE(false),
+        /** The address list of {@code cluster(…)} is incomplete: {@link NodeStatus.Members#unlisted}. */
+        ADDRESSES_INCOMPLETE(false);
 
         private final boolean keepsFromWork;
 

@@ -235,6 +235,14 @@ public final class NodeStatus extends NodeStatusProperties {
         default String joining() {
             return "";
         }
+
+        /**
+         * {@return the nodes that the address list of {@link PaxosNode.Builder#cluster} does not name, among the
+         * members and this node, in ascending order} The result is empty for a node that was started in another way.
+         */
+        default List<Integer> unlisted() {
+            return List.of();
+        }
     }
 
     /** Durations below this value are omitted from the string form. */
@@ -288,7 +296,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.ownVersion,
                         from.valueBytes,
                         from.origin,
-                        from.joining),
+                        from.joining,
+                        from.unlisted),
                 from.security);
     }
 
@@ -403,6 +412,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .valueBytes(membership().valueBytes())
                 .origin(membership().origin())
                 .joining(membership().joining())
+                .unlisted(membership().unlisted())
                 .security(security());
     }
 
@@ -639,7 +649,8 @@ public final class NodeStatus extends NodeStatusProperties {
             int ownVersion,
             int valueBytes,
             String origin,
-            String joining)
+            String joining,
+            List<Integer> unlisted)
             implements Members {
         @Override
         public String toString() {

@@ -59,6 +59,7 @@ public final class NodeStatusBuilder {
     int valueBytes;
     String origin = "";
     String joining = "";
+    List<Integer> unlisted = List.of();
     Map<Integer, String> zones = Map.of();
     int phase1;
     int phase2;
@@ -457,6 +458,17 @@ public final class NodeStatusBuilder {
      */
     public NodeStatusBuilder joining(String joining) {
         this.joining = Objects.requireNonNull(joining, "joining");
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Members#unlisted}.
+     *
+     * @param unlisted the nodes that the address list does not name
+     * @return this builder
+     */
+    public NodeStatusBuilder unlisted(List<Integer> unlisted) {
+        this.unlisted = List.copyOf(unlisted);
         return this;
     }
 

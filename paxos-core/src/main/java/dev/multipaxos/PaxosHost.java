@@ -14,6 +14,7 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -377,6 +378,8 @@ public final class PaxosHost implements AutoCloseable {
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
         private int id;
         private String zone = "";
+        private boolean allowBootstrap = true;
+        private @Nullable Path requireMarker;
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -405,8 +408,8 @@ public final class PaxosHost implements AutoCloseable {
          *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
-         * @param ownAddress the address of this machine, spelled as in the list. A machine that is not listed can join
-         *     the cluster, but takes no part in the bootstrap
+         * @param ownAddress the address of this machine, spelled as in the list. A machine that no list names takes no
+         *     part in the bootstrap. It joins and serves, but votes only after it has been running for five minutes
          * @return this builder
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
@@ -414,6 +417,33 @@ public final class PaxosHost implements AutoCloseable {
             this.id = 0;
             this.membership = null;
             this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            return this;
+        }
+
+        /**
+         * Sets whether a host that uses {@link #cluster} may bootstrap a new cluster. The default is true. Pass false
+         * once the cluster exists: if all listed directories are empty after that, the hosts wait instead of starting
+         * a second, empty cluster. The host still joins a running cluster and replaces a lost member.
+         *
+         * @param allowBootstrap whether a new cluster may be created
+         * @return this builder
+         */
+        public Builder allowBootstrap(boolean allowBootstrap) {
+            this.allowBootstrap = allowBootstrap;
+            return this;
+        }
+
+        /**
+         * Makes {@link #start} fail with {@link PaxosException.InvalidConfiguration} unless a file exists. Create the
+         * file when you provision a volume. A host with a wrong data path or an unmounted volume then does not start,
+         * instead of taking the empty directory for a lost disk.
+         *
+         * @param file a file of any content. Derive its path from the data directory, as in {@code
+         *     directory.resolve("VOLUME")}
+         * @return this builder
+         */
+        public Builder requireMarker(Path file) {
+            this.requireMarker = Objects.requireNonNull(file, "file");
             return this;
         }
 
@@ -604,10 +634,11 @@ public final class PaxosHost implements AutoCloseable {
          *     storage contains a group whose type was not passed to {@link #types}
          */
         public PaxosHost start() {
-            MemberIdentityConfig self = new MemberIdentityConfig(
-                    "host", id, membership, MemberIdentityConfig.inZone(joinConfig, zone), bind);
+            JoinConfig join = MemberIdentityConfig.completed(joinConfig, zone, allowBootstrap);
+            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, join, bind);
             List<String> problems = self.problems(storage, transport);
             problems.addAll(self.bindProblems());
+            problems.addAll(MemberIdentityConfig.markerProblems(requireMarker));
             addProblems(problems);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
@@ -615,7 +646,7 @@ public final class PaxosHost implements AutoCloseable {
             HostSettings settings = new HostSettings(
                     id,
                     GroupFounding.catalogMembers(self.initialMembers()),
-                    joinConfig == null ? null : joinConfig.inZone(""),
+                    join == null ? null : join.inZone(""),
                     self.listensOn(),
                     storage,
                     transport,

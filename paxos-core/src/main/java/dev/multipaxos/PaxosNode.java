@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -379,6 +380,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         private int node;
         private int group = 1;
         private String zone = "";
+        private boolean allowBootstrap = true;
+        private @Nullable Path requireMarker;
         private @Nullable Membership membership;
         private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
@@ -412,8 +415,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
-         * @param ownAddress the address of this machine, spelled as in the list. A machine that is not listed can join
-         *     the cluster, but takes no part in the bootstrap
+         * @param ownAddress the address of this machine, spelled as in the list. A machine that no list names takes no
+         *     part in the bootstrap. It joins and serves, but votes only after it has been running for five minutes
          * @return this builder
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
@@ -421,6 +424,33 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
             this.node = 0;
             this.membership = null;
             this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            return this;
+        }
+
+        /**
+         * Sets whether a node that uses {@link #cluster} may bootstrap a new cluster. The default is true. Pass false
+         * once the cluster exists: if all listed directories are empty after that, the nodes wait instead of starting
+         * a second, empty cluster. The node still joins a running cluster and replaces a lost member.
+         *
+         * @param allowBootstrap whether a new cluster may be created
+         * @return this builder
+         */
+        public Builder<C, R> allowBootstrap(boolean allowBootstrap) {
+            this.allowBootstrap = allowBootstrap;
+            return this;
+        }
+
+        /**
+         * Makes {@link #start} fail with {@link PaxosException.InvalidConfiguration} unless a file exists. Create the
+         * file when you provision a volume. A node with a wrong data path or an unmounted volume then does not start,
+         * instead of taking the empty directory for a lost disk.
+         *
+         * @param file a file of any content. Derive its path from the data directory, as in {@code
+         *     directory.resolve("VOLUME")}
+         * @return this builder
+         */
+        public Builder<C, R> requireMarker(Path file) {
+            this.requireMarker = Objects.requireNonNull(file, "file");
             return this;
         }
 
@@ -660,7 +690,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     machine throws
          */
         public PaxosNode<C, R> start() {
-            JoinConfig join = MemberIdentityConfig.inZone(joinConfig, zone);
+            JoinConfig join = MemberIdentityConfig.completed(joinConfig, zone, allowBootstrap);
             MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, join, bind);
             List<String> problems = problems(self);
             if (!problems.isEmpty() || storage == null || transport == null) {
@@ -711,6 +741,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                 problems.add("version " + version + " must not be negative");
             }
             problems.addAll(self.bindProblems());
+            problems.addAll(MemberIdentityConfig.markerProblems(requireMarker));
 
             problems.addAll(timing.problems());
             problems.addAll(limits.problems());

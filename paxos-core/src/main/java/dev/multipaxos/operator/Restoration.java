@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Names;
@@ -380,6 +381,9 @@ public final class Restoration implements AutoCloseable {
         try (storage) {
             plan.write(target, storage);
         } catch (IOException e) {
+            if (e instanceof StorageException refused && refused.code() == StorageException.Code.IN_USE) {
+                throw new IOException(e.getMessage() + " Nothing was restored", e);
+            }
             throw new IOException(
                     e.getMessage() + ". A node cannot start from the partially restored data: empty " + storage, e);
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.spi;
 
 import dev.multipaxos.bytes.Bytes;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * sync} has returned.
  *
  * <p><b>Threads.</b> One thread first calls {@link #foundingRecord}, {@link #open}, {@link #replay} and possibly {@link
- * #foundAnew}, once each and in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
+ * #foundAnew}, in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
  * {@link #trim} never overlap. Each of these calls happens-before the next, and the calling thread is not interrupted.
  * Normally a single thread makes all these calls. Two threads may alternate if {@link #takesTwoThreads} returns true or
  * the node was built with {@code forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is
@@ -120,6 +121,19 @@ public interface DurableStorage extends AutoCloseable {
      */
     default int node() throws StorageException {
         return 0;
+    }
+
+    /**
+     * Locks an empty storage without formatting it, while its node waits for a cluster. As long as the lock is held,
+     * {@link #open} must fail in every process, so that a restore cannot fill a storage that the node reports as empty.
+     * The node calls {@link #foundingRecord} repeatedly during the wait, from several threads but never concurrently,
+     * and releases the lock before it calls {@code open}. The default implementation locks nothing.
+     *
+     * @return the action that releases the lock
+     * @throws StorageException if the storage is in use, or holds data although it has no bootstrap configuration
+     */
+    default Closeable lockWhileWaiting() throws StorageException {
+        return () -> {};
     }
 
     /**

@@ -338,7 +338,8 @@ class GoldenBytesTest {
         all.put(
                 "client.HostRequest",
                 new ClientMessage.HostRequest(7, ClientMessage.HostTask.LIST_GROUPS, "alice", 2, 3));
-        all.put("client.Discover", new ClientMessage.Discover(true));
+        all.put("client.Discover", new ClientMessage.Discover(true, ""));
+        all.put("client.Discover with address", new ClientMessage.Discover(false, "a:1"));
         all.put(
                 "client.Discovered empty",
                 new ClientMessage.Discovered(new DiscoveryResponse.Empty("meta", "a:1", 2, "settings", "east", true)));
@@ -351,7 +352,21 @@ class GoldenBytesTest {
                         List.of(2, 3),
                         List.of(2),
                         5,
-                        "why")));
+                        "why",
+                        false,
+                        0)));
+        all.put(
+                "client.Discovered with history",
+                new ClientMessage.Discovered(new DiscoveryResponse.Initialized(
+                        "meta",
+                        new ClientMessage.Description(0, Bytes.utf8("record"), 1, REGISTER, CONTACTS, 2, LIFE, false),
+                        true,
+                        List.of(),
+                        List.of(),
+                        0,
+                        "",
+                        true,
+                        4)));
         all.put("FoundingRecord named", sampleBootstrapRecord().withName("meta"));
         MetadataUpdate update = new MetadataUpdate(MetadataUpdate.Kind.COMMIT_CURSOR, "index", LIFE, 40, 3, 9);
         List<StoredCursor> cursors = List.of(new StoredCursor("index", LIFE, 40, 3, 1 << 20, List.of(41L)));

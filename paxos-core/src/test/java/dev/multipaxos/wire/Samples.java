@@ -543,7 +543,7 @@ final class Samples {
     }
 
     ClientMessage.Discover discover() {
-        return new ClientMessage.Discover(random.nextBoolean());
+        return new ClientMessage.Discover(random.nextBoolean(), text());
     }
 
     ClientMessage.Discovered discovered() {
@@ -559,7 +559,9 @@ final class Samples {
                                 List.of(id()),
                                 List.of(id(), id()),
                                 idOrZero(),
-                                text()));
+                                text(),
+                                random.nextBoolean(),
+                                idOrZero()));
     }
 
     ClientMessage.Locate locate() {

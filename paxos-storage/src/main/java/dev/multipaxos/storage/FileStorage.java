@@ -275,6 +275,18 @@ public final class FileStorage implements DurableStorage {
     }
 
     @Override
+    public Closeable lockWhileWaiting() throws StorageException {
+        Closeable taken = takeLock();
+        try {
+            new StorageDirectory(disk, random, options.segmentBytes(), Keyring.NONE).checkUnusedIfUnformatted();
+            return taken;
+        } catch (IOException e) {
+            closeQuietly(taken);
+            throw named(e, disk.describe(""));
+        }
+    }
+
+    @Override
     public Identity open(int node, Bytes foundingRecord) throws StorageException {
         if (node <= 0) {
             throw new IllegalArgumentException("node id " + node + " must be positive");
@@ -310,13 +322,17 @@ public final class FileStorage implements DurableStorage {
 
     /** Locks the directory. Once the lock is taken, {@link #close} has resources to release. */
     private synchronized void lock() throws StorageException {
+        lock = takeLock();
+    }
+
+    private Closeable takeLock() throws StorageException {
         try {
             disk.createDirectory();
             Closeable taken = lock == null ? disk.lock(LOCK) : null;
             if (taken == null) {
                 throw StorageErrors.inUse(disk.describe(LOCK));
             }
-            lock = taken;
+            return taken;
         } catch (IOException e) {
             throw named(e, disk.describe(""));
         }

@@ -13,11 +13,16 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,6 +201,95 @@ class AutomaticBootstrapTest {
         assertThatThrownBy(() -> start(1, "meta", List.of("a:1", "A:1", "b:1,c:1"), "0.0.0.0:1"))
                 .isInstanceOf(PaxosException.InvalidConfiguration.class)
                 .hasMessageContainingAll("occurs twice", "must be one host:port", "bind(…)");
+    }
+
+    /** {@return the builder of a node that waits, because the other listed machine is not running} */
+    private PaxosNode.Builder<Long, Long> waiting(StateMachine<Long, Long> machine, Path directory) {
+        return PaxosNode.builder(machine, Codec.int64(), Codec.int64())
+                .cluster("meta", addresses(2), "local:1")
+                .storage(FileStorage.at(directory).withSegmentBytes(1 << 20))
+                .transport(network.transport(1));
+    }
+
+    private static void format(Path directory) throws StorageException {
+        try (FileStorage storage = FileStorage.at(directory).withSegmentBytes(1 << 20)) {
+            storage.open(1, Bytes.utf8("a record"));
+        }
+    }
+
+    @Test
+    void a_waiting_node_keeps_its_directory_locked_until_it_is_closed(@TempDir Path directory) throws StorageException {
+        try (PaxosNode<Long, Long> node = waiting(new Counter(), directory).start()) {
+            assertThatThrownBy(() -> format(directory)).hasMessageContaining("is locked");
+            assertThatThrownBy(waiting(new Counter(), directory)::start).hasMessageContaining("is locked");
+            assertThat(node.status().health().isLive()).isTrue();
+        }
+        format(directory);
+    }
+
+    @Test
+    void a_directory_that_has_lost_its_identity_file_does_not_count_as_empty(@TempDir Path directory)
+            throws IOException {
+        format(directory);
+        Files.delete(directory.resolve("IDENTITY"));
+
+        assertThatThrownBy(waiting(new Counter(), directory)::start)
+                .isInstanceOf(PaxosException.StartFailed.class)
+                .hasMessageContaining("IDENTITY");
+    }
+
+    @Test
+    void a_node_whose_store_is_already_open_stops_when_data_appears(@TempDir Path directory) throws IOException {
+        format(directory.resolve("volume"));
+        try (PaxosNode<Long, Long> node = waiting(
+                        new OwnStoreTest.DurableCounter(new OwnStoreTest.Committed(0, 0, Map.of())),
+                        directory.resolve("data"))
+                .start()) {
+            Files.move(directory.resolve("volume/IDENTITY"), directory.resolve("data/IDENTITY"));
+
+            await(() -> !node.status().health().isLive());
+            assertThat(node.status().failure()).hasMessageContaining("mount its volumes before it starts");
+        }
+    }
+
+    @Test
+    void a_node_or_host_without_its_marker_file_does_not_start(@TempDir Path directory) throws IOException {
+        Path data = directory.resolve("data");
+        Path marker = data.resolve("VOLUME");
+        assertThatThrownBy(waiting(new Counter(), data).requireMarker(marker)::start)
+                .hasMessageContaining(marker + " does not exist");
+        assertThatThrownBy(PaxosHost.builder().requireMarker(marker)::start)
+                .hasMessageContaining(marker + " does not exist");
+        assertThat(data).doesNotExist();
+
+        Files.createDirectory(data);
+        Files.createFile(marker);
+        waiting(new Counter(), data).requireMarker(marker).start().close();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_witness_does_not_replace_one_of_two_members_with_a_state_machine() {
+        start(1, 3);
+        start(2, 3);
+        try (PaxosNode<Void, Void> witness = startWitness(3)) {
+            await(Duration.ofMinutes(1), () -> witness.status().health().isReady());
+            node(1).propose(7L).join();
+            wipe(2);
+            try (PaxosNode<Void, Void> second = startWitness(2)) {
+                await(
+                        Duration.ofMinutes(1),
+                        () -> second.status().health().toString().contains("machines that may fail from 1 to 0"));
+            }
+        }
+    }
+
+    private PaxosNode<Void, Void> startWitness(int machine) {
+        return PaxosNode.witness()
+                .cluster("meta", addresses(3), "local:" + machine)
+                .storage(new MemoryStorage())
+                .transport(network.transport(machine))
+                .start();
     }
 
     private PaxosHost startHost(List<String> addresses, int index, Path directory) {

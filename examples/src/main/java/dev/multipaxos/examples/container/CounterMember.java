@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Codec;
-import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
@@ -52,7 +51,11 @@ public final class CounterMember {
         } else {
             useFixedId(builder);
         }
-        PaxosNode<Long, Long> node = builder.bind(variable("LISTEN")) // the pod's own name may not resolve yet
+        if (isSet("MARKER")) {
+            builder.requireMarker(Path.of(variable("DATA"), variable("MARKER")));
+        }
+        PaxosNode<Long, Long> node = builder.allowBootstrap(!isSet("NO_BOOTSTRAP"))
+                .bind(variable("LISTEN")) // the pod's own name may not resolve yet
                 .storage(storage())
                 .transport(transport())
                 .listener(new NodeListener() {
@@ -121,15 +124,9 @@ public final class CounterMember {
         return node.status().health().isLive();
     }
 
-    /** Returns whether this member has caught up and can reach a leader that has a majority. */
+    /** Returns whether this member has joined its cluster, has caught up and knows a leader. */
     private boolean isReady() {
-        try {
-            node.read(Consistency.LINEARIZABLE, () -> true, Duration.ofSeconds(1))
-                    .join();
-            return true;
-        } catch (CompletionException e) {
-            return false;
-        }
+        return node.status().health().isReady();
     }
 
     /** Responds with 200 if this member is ready and any single member can be stopped safely. */

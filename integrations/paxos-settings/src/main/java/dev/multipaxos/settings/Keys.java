@@ -61,6 +61,8 @@ final class Keys {
                     Stream.of(
                             "cluster",
                             "addresses",
+                            "allow-bootstrap",
+                            "require-marker",
                             "id",
                             "members",
                             "zones",

@@ -84,6 +84,7 @@ public final class PaxosSettings {
     public PaxosHost.Builder configure(PaxosHost.Builder builder) {
         values.forbid("a host", "priority");
         identify(builder::cluster, builder::zone, builder::member, builder::join);
+        guard(builder::allowBootstrap, builder::requireMarker);
         values.get("groups-max", Parsers::number).ifPresent(builder::groupsMax);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
@@ -104,11 +105,19 @@ public final class PaxosSettings {
     private <C, R> PaxosNode.Builder<C, R> configureNode(PaxosNode.Builder<C, R> builder) {
         values.forbid("a node", "groups-max");
         identify(builder::cluster, builder::zone, builder::member, builder::join);
+        guard(builder::allowBootstrap, builder::requireMarker);
         values.get("priority", Parsers::number).ifPresent(builder::priority);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
         tune(builder::timing, builder::limits, builder::retention);
         return builder.transport(transport());
+    }
+
+    private void guard(Consumer<Boolean> allowBootstrap, Consumer<Path> requireMarker) {
+        values.get("allow-bootstrap", Parsers::flag).ifPresent(allowBootstrap);
+        values.get("require-marker", Path::of)
+                .map(file -> directory().resolve(file))
+                .ifPresent(requireMarker);
     }
 
     private interface ClusterSetter {

@@ -1,5 +1,6 @@
 package dev.multipaxos.settings;
 
+import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -94,6 +95,32 @@ class PaxosSettingsTest {
             assertThat(client.propose(3L, Duration.ofMinutes(2)).join()).isEqualTo(3);
             int id = node.assignedId().join();
             assertThat(node.status().membership().zones()).containsEntry(id, "east");
+        }
+    }
+
+    @Test
+    void theMarkerIsInTheDataDirectoryAndBootstrappingCanBeForbidden(@TempDir Path directory) throws IOException {
+        String address = Ports.freeAddresses(1).get(0);
+        PaxosSettings settings = PaxosSettings.from(Map.of(
+                "multipaxos.cluster",
+                "orders",
+                "multipaxos.addresses",
+                address,
+                "multipaxos.address",
+                address,
+                "multipaxos.directory",
+                directory.toString(),
+                "multipaxos.require-marker",
+                "VOLUME",
+                "multipaxos.allow-bootstrap",
+                "false"));
+        assertThatThrownBy(settings.configure(PaxosHost.builder())::start)
+                .hasMessageContaining(directory.resolve("VOLUME") + " does not exist");
+
+        Files.createFile(directory.resolve("VOLUME"));
+        try (var node = settings.configure(PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64()))
+                .start()) {
+            await(() -> node.status().health().toString().contains("forbids a new cluster"));
         }
     }
 

@@ -73,6 +73,9 @@ public final class StatusText {
         if (!status.membership().joining().isEmpty()) {
             put(fields, "joining", status.membership().joining());
         }
+        if (!status.membership().unlisted().isEmpty()) {
+            put(fields, "unlisted", list(status.membership().unlisted()));
+        }
         put(fields, "snapshotTimeMillis", time(status));
         put(fields, "diskLevel", status.storage().disk().level());
         put(fields, "diskUsableBytes", status.storage().disk().usableBytes());
@@ -326,6 +329,7 @@ public final class StatusText {
                 .valueBytes((int) fields.number("valueBytes"))
                 .origin(fields.text("origin"))
                 .joining(fields.text("joining"))
+                .unlisted(fields.nodes("unlisted"))
                 .ballot(new Ballot(fields.number("ballotRound"), (int) fields.number("ballotNode")))
                 .snapshotTime(snapshotMillis == 0 ? null : Instant.ofEpochMilli(snapshotMillis))
                 .disk(new DiskSpace(

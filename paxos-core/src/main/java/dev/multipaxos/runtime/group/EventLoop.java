@@ -25,6 +25,8 @@ import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.membership.AutomaticJoin;
+import dev.multipaxos.runtime.membership.CallsAwaitingJoin;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
@@ -42,6 +44,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps of the event loop, which owns the protocol state of one member. An iteration of the loop, called a turn,
@@ -90,6 +93,7 @@ public final class EventLoop {
     private final ApplyStallDetector execution = new ApplyStallDetector();
 
     private Participation participation = Participation.FULL;
+    private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
     private long reportedExecuted;
 
     /** The components that the loop polls. */
@@ -130,6 +134,11 @@ public final class EventLoop {
         frames.restrictBy(checks);
     }
 
+    /** Makes the application's commands and reads wait until a joining node may serve them. */
+    public void holdCallsFor(AutomaticJoin join) {
+        awaitingJoin = new CallsAwaitingJoin(join);
+    }
+
     /** {@return the time at which the current turn began} */
     public long nowNanos() {
         return clock.nowNanos();
@@ -167,9 +176,14 @@ public final class EventLoop {
         if (hasLeases) {
             noticeTime(); // the time must be read after all these events have arrived
         }
+        if (awaitingJoin != null && awaitingJoin.releaseTo(eventDispatcher)) {
+            awaitingJoin = null;
+        }
         boolean hasOthers = false;
         for (LoopEvent<? super EventDispatcher> loopEvent : arrived) {
-            loopEvent.deliverTo(eventDispatcher);
+            if (awaitingJoin == null || !awaitingJoin.hold(loopEvent)) {
+                loopEvent.deliverTo(eventDispatcher);
+            }
             hasOthers |= !(loopEvent instanceof PeerGate.PeerFrame) || frames.wasEdge();
         }
         driver.durable(parts.storage().writer().durable());
@@ -296,6 +310,9 @@ public final class EventLoop {
     }
 
     private void expireCalls(long nowNanos) {
+        if (awaitingJoin != null) {
+            awaitingJoin.expire(nowNanos);
+        }
         if (parts.proposals().sweep(nowNanos)) {
             parts.batcher().forgetEnded();
         }
@@ -309,6 +326,9 @@ public final class EventLoop {
 
     /** Fails all pending calls. Called on the loop's thread when the loop ends. */
     void failAll(StopReason stopReason) {
+        if (awaitingJoin != null) {
+            awaitingJoin.failAll(stopReason.exception(false));
+        }
         parts.proposals().failAll(stopReason);
         parts.reads().failAll(stopReason);
         parts.leaderCalls().failAll(stopReason);

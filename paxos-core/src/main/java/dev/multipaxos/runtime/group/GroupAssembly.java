@@ -57,8 +57,7 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.membership.AutomaticJoin;
-import dev.multipaxos.runtime.membership.DiscoveryService;
+import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
@@ -145,7 +144,7 @@ public final class GroupAssembly {
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
     private final FeedService feed;
-    private final @Nullable AutomaticJoin automaticJoin;
+    private final @Nullable AutomaticMembership automaticMembership;
 
     /**
      * Assembles a member.
@@ -337,13 +336,26 @@ public final class GroupAssembly {
                 identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
         feed = feed(metadata);
         clients.setFeed(feed::serve);
-        automaticJoin =
-                start.cluster().isEmpty() ? null : new AutomaticJoin(identity, replica, changes, metadata, addresses);
-        if (!start.address().isEmpty()) {
-            String cluster = start.cluster().isEmpty() ? identity.founding().name() : start.cluster();
-            clients.setDiscovery(new DiscoveryService(
-                    cluster, identity, changes, handshake, founding, connected, metadata, clock)::respond);
-        }
+        automaticMembership = start.address().isEmpty()
+                ? null
+                : new AutomaticMembership(
+                        identity,
+                        start,
+                        settings.transport(),
+                        wiring.hostedReplicas(),
+                        new AutomaticMembership.Parts(
+                                replica,
+                                changes,
+                                metadata,
+                                reads,
+                                clients,
+                                handshake,
+                                founding,
+                                addresses,
+                                admissionControl.disks(),
+                                connected,
+                                execution.members()::now),
+                        clock);
         clients.setHandlers(
                 changes,
                 new AdminService(
@@ -840,9 +852,13 @@ public final class GroupAssembly {
         return membershipMonitor;
     }
 
-    /** {@return the task that makes this node a member; null unless the node joins automatically} */
-    public @Nullable AutomaticJoin automaticJoin() {
-        return automaticJoin;
+    /** {@return whether this member has an address of its own, unlike a member of a hosted group} */
+    boolean hasAddress() {
+        return automaticMembership != null;
+    }
+
+    public AutomaticMembership automaticMembership() {
+        return Objects.requireNonNull(automaticMembership, "a hosted group has no automatic membership");
     }
 
     FeedService feed() {

@@ -39,7 +39,6 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
@@ -443,7 +442,7 @@ public final class GroupRuntime<C, R> {
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the published state dates from the last tick
-        AutomaticJoin join = assembly.automaticJoin();
+        boolean mayJoin = why == null && assembly.hasAddress();
         return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
@@ -488,7 +487,8 @@ public final class GroupRuntime<C, R> {
                 .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
                 .ownVersion(settings.version())
-                .joining(join == null || why != null ? "" : join.progress())
+                .joining(mayJoin ? assembly.automaticMembership().joining() : "")
+                .unlisted(mayJoin ? assembly.automaticMembership().unlisted() : List.of())
                 .valueBytes(assembly.valueBytesMax())
                 .origin(
                         identity.founding().origin() == null

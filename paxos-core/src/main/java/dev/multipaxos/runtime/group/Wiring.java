@@ -5,6 +5,7 @@ import dev.multipaxos.core.Parameters;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.HostedReplicas;
 import dev.multipaxos.runtime.session.SessionRules;
 import java.util.function.LongConsumer;
 
@@ -89,6 +90,11 @@ public interface Wiring {
      */
     default long announcedStorage(int node) {
         return 0;
+    }
+
+    /** {@return the groups of the hosts, if the node runs a host's catalog} */
+    default HostedReplicas hostedReplicas() {
+        return HostedReplicas.NONE;
     }
 
     /** {@return whether a host's catalog must pause proposing because of a backup} Event loop only. */

@@ -9,6 +9,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
 import dev.multipaxos.runtime.host.catalog.PlacementMonitor;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
@@ -30,6 +31,8 @@ import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -217,9 +220,9 @@ final class CatalogDriver implements PooledGroup {
                 announce();
             }
         }
-        AutomaticJoin join = node.assembly().automaticJoin();
-        if (isCurrent && join != null && !join.progress().isEmpty()) {
-            retirePredecessors(join);
+        AutomaticJoin join = node.assembly().automaticMembership().join();
+        if (isCurrent && (node.replica().isLeader() || (join != null && !join.isOver()))) {
+            retireReplacedHosts(register, join);
         }
         if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
             survey.scheduleAfterPush();
@@ -249,16 +252,28 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
-    /** Retires the hosts whose address this host has taken over, so that their groups get new replicas. */
-    private void retirePredecessors(AutomaticJoin join) {
+    /**
+     * Retires the hosts that have lost their vote to a successor, so that their groups get new replicas. The successor
+     * must be in the catalog first, or it would get none of them. Both it and the leader make the request, because
+     * either may run an earlier version.
+     */
+    private void retireReplacedHosts(Register register, @Nullable AutomaticJoin join) {
         if (reporting > 0 || !reports.isEmpty() || loop.nowNanos() - retiredNanos < RETIRE_RETRY_NANOS) {
             return;
         }
+        Set<Integer> connected = node.gate().connected();
+        if (connected.stream()
+                .anyMatch(id -> register.isMember(id) && host.catalog().host(id) == null)) {
+            return;
+        }
         retiredNanos = loop.nowNanos();
-        for (int other : join.predecessors()) {
-            HostEntry entry = host.catalog().host(other);
-            if (!node.gate().connected().contains(other) && (entry == null || !entry.retired())) {
-                report(new CatalogCommand.Retire(other, ableHosts()));
+        Set<Integer> replaced = new TreeSet<>(join == null ? List.of() : join.remainingPredecessors());
+        replaced.removeAll(connected);
+        replaced.addAll(new CatalogReplicas(host.catalog()).beingReplaced(register));
+        for (int id : replaced) {
+            HostEntry entry = host.catalog().host(id);
+            if (entry == null || !entry.retired()) {
+                report(new CatalogCommand.Retire(id, ableHosts()));
             }
         }
     }

@@ -4,6 +4,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
+import dev.multipaxos.Members;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
@@ -12,12 +13,13 @@ import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.membership.AutomaticJoin;
+import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -279,7 +281,8 @@ public final class HostCalls {
     public CompletableFuture<Integer> retire(int id) {
         return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenCompose(ignored -> catalog.host(id) != null || hosts().contains(id)
-                        ? ask(() -> new CatalogCommand.Retire(id, reachableHosts()))
+                        ? makeRoomForSuccessor(id)
+                                .thenCompose(members -> ask(() -> new CatalogCommand.Retire(id, reachableHosts())))
                         : CompletableFuture.failedFuture(new PaxosException.NotExecuted(
                                 "there is no host " + id + "; the hosts are " + hosts())))
                 .thenCompose(moves -> until(
@@ -291,13 +294,39 @@ public final class HostCalls {
     }
 
     /**
-     * Returns whether a host has been removed. Normally the catalog's log shows this. However, a host that is retiring
-     * itself may never read its own removal in the log. A peer may first refuse the host as a removed member, and that
-     * refusal stops the host.
+     * Removes the vote of a lost host before its groups move, if a new host is waiting. The leader adds no voter while
+     * a member is unreachable, and the groups might have no other host to move to.
+     */
+    private CompletableFuture<?> makeRoomForSuccessor(int lost) {
+        Set<Integer> connected = host.catalogNode().gate().connected();
+        boolean hasSuccessor = automaticMembership().join() != null && !hosts().containsAll(connected);
+        connected.add(host.self());
+        if (!hasSuccessor
+                || connected.contains(lost)
+                || !hosts().contains(lost)
+                || !new CatalogReplicas(catalog)
+                        .whyNeeded(lost, connected::contains)
+                        .isEmpty()) {
+            return CompletableFuture.completedFuture(hosts());
+        }
+        return Members.by(host.catalogNode()::changeMembers)
+                .withDeadline(host.timing().callDeadline())
+                .remove(lost)
+                .future();
+    }
+
+    private AutomaticMembership automaticMembership() {
+        return host.catalogNode().assembly().automaticMembership();
+    }
+
+    /**
+     * Returns whether a host has been removed and its groups have left it. Normally the catalog's log shows this.
+     * However, a host that is retiring itself may never read its own removal in the log. A peer may first refuse the
+     * host as a removed member, and that refusal stops the host.
      */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();
-        return host.catalogNode().replica().register().isRemoved(id)
+        return (host.catalogNode().replica().register().isRemoved(id) && catalog.leaving(id) == 0)
                 || (id == host.self()
                         && why != null
                         && why.cause() instanceof PaxosException.StorageRefused refused
@@ -325,6 +354,7 @@ public final class HostCalls {
         Set<Integer> reachableHosts = host.catalogNode().gate().connected();
         reachableHosts.removeIf(id -> catalog.host(id) != null
                 && !loop.peers().inTouch().contains(id)); // A joining host may not have sent a heartbeat yet.
+        reachableHosts.removeIf(automaticMembership()::isKeptWaiting);
         reachableHosts.add(host.self());
         return List.copyOf(reachableHosts);
     }
@@ -460,8 +490,7 @@ public final class HostCalls {
 
     /** {@return whether this host might still get the groups of a host that it replaces} */
     private boolean isJoining() {
-        AutomaticJoin join = host.catalogNode().assembly().automaticJoin();
-        return join != null && !join.progress().isEmpty();
+        return !automaticMembership().joining().isEmpty();
     }
 
     /** {@return the exception for a group that the catalog does not place on this host} */

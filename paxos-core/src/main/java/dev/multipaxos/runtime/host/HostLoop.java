@@ -462,7 +462,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             if (cause instanceof PaxosException.StorageRefused refused
                     && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
                 LOG.info(
-                        "host {} stops because it was retired. Remove the service that starts it; {} can be deleted",
+                        "host {} stops because it was retired. Remove the service that starts it; {} can be deleted"
+                                + " once its groups have new replicas",
                         parts.self(),
                         parts.settings().storage());
             } else if (cause instanceof PaxosException.StorageRefused) {

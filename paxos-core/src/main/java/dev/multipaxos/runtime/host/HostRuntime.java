@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
@@ -32,6 +33,7 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.HostedReplicas;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
@@ -99,7 +101,8 @@ public final class HostRuntime {
                         join,
                         settings.bind(),
                         settings.limits(),
-                        settings.isWitness()),
+                        settings.isWitness(),
+                        false),
                 settings.storage(),
                 settings.transport(),
                 new Launcher.Steps<>(
@@ -200,6 +203,11 @@ public final class HostRuntime {
             @Override
             public TimeSource time() {
                 return time;
+            }
+
+            @Override
+            public HostedReplicas hostedReplicas() {
+                return new CatalogReplicas(catalog);
             }
 
             @Override

@@ -64,7 +64,7 @@ public record HostSettings(
     }
 
     /** {@return a copy for a host that has found its cluster} */
-    public HostSettings identified(int id, JoinConfig join, Transport running) {
+    HostSettings identified(int id, JoinConfig join, Transport running) {
         return new HostSettings(
                 id,
                 membership,

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
- * certificates and keys: first when a problem appears, and then once an hour. Warnings that are specific to hosts, such
- * as groups without a leader, are combined into one line. That line is logged when a new kind of problem has outlasted
- * the grace period, and then every ten minutes. Not thread-safe.
+ * certificates and keys: first when a problem appears, and then once an hour. Warnings about the rest of the cluster,
+ * such as unreachable members or groups without a leader, are combined into one line. That line is logged when a new
+ * kind of problem has outlasted the grace period, and then every ten minutes. Not thread-safe.
  */
 public final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);
@@ -26,7 +26,7 @@ public final class HealthLog {
     private static final long AGAIN_NANOS = 60 * CHECK_INTERVAL_NANOS;
     private static final long WARN_AGAIN_NANOS = 60 * AGAIN_NANOS;
 
-    private static final long HOST_AGAIN_NANOS = 10 * AGAIN_NANOS;
+    private static final long CLUSTER_AGAIN_NANOS = 10 * AGAIN_NANOS;
 
     /** The health of a host is checked less often, because each check inspects all groups. */
     public static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
@@ -39,6 +39,7 @@ public final class HealthLog {
             Set.of(NodeHealth.Reason.AWAITS_FOUNDERS, NodeHealth.Reason.NO_LEADER, NodeHealth.Reason.GROUPS_OPENING);
 
     private final String subject;
+    private final String healthyState;
     private final long intervalNanos;
     private final Supplier<NodeHealth> health;
     private long lastCheckNanos;
@@ -52,16 +53,23 @@ public final class HealthLog {
     private long reportedNanos;
 
     public HealthLog(int node, Supplier<NodeHealth> health, long nowNanos) {
-        this("node " + node, CHECK_INTERVAL_NANOS, health, nowNanos);
+        this("node " + node, "all members are reachable", CHECK_INTERVAL_NANOS, health, nowNanos);
     }
 
     /** {@return the health log of a host} */
     public static HealthLog ofHost(int host, Supplier<NodeHealth> health, long nowNanos) {
-        return new HealthLog("host " + host, HOST_CHECK_INTERVAL_NANOS, health, nowNanos);
+        return new HealthLog(
+                "host " + host,
+                "all hosts are reachable and all groups are healthy",
+                HOST_CHECK_INTERVAL_NANOS,
+                health,
+                nowNanos);
     }
 
-    private HealthLog(String subject, long intervalNanos, Supplier<NodeHealth> health, long nowNanos) {
+    private HealthLog(
+            String subject, String healthyState, long intervalNanos, Supplier<NodeHealth> health, long nowNanos) {
         this.subject = subject;
+        this.healthyState = healthyState;
         this.intervalNanos = intervalNanos;
         this.health = health;
         this.lastCheckNanos = nowNanos;
@@ -91,21 +99,20 @@ public final class HealthLog {
         return problems.stream().map(problem -> subject + ": " + problem).toList();
     }
 
-    private void logHostWarnings(NodeHealth now, long nowNanos) {
+    private void logClusterWarnings(NodeHealth now, long nowNanos) {
         if (EXPLAIN_ALL_WARNINGS.stream().anyMatch(now::has)) {
             seenSinceNanos.clear();
             return;
         }
         List<NodeHealth.Problem> problems = now.problems().stream()
-                .filter(problem ->
-                        problem.reason().isHostOnly() && !problem.reason().keepsFromWork())
+                .filter(problem -> isClusterWarning(problem.reason()))
                 .toList();
         problems.forEach(problem -> seenSinceNanos.putIfAbsent(problem.reason(), nowNanos));
         seenSinceNanos.keySet().removeIf(reason -> !now.has(reason));
         reported.retainAll(seenSinceNanos.keySet());
         boolean isDue = seenSinceNanos.entrySet().stream()
                 .filter(seen -> nowNanos - seen.getValue() >= GRACE_NANOS)
-                .anyMatch(seen -> !reported.contains(seen.getKey()) || nowNanos - reportedNanos >= HOST_AGAIN_NANOS);
+                .anyMatch(seen -> !reported.contains(seen.getKey()) || nowNanos - reportedNanos >= CLUSTER_AGAIN_NANOS);
         if (isDue) {
             reported.addAll(seenSinceNanos.keySet());
             reportedNanos = nowNanos;
@@ -116,8 +123,14 @@ public final class HealthLog {
                     problems.stream().map(NodeHealth.Problem::toString).collect(Collectors.joining("; ")));
         } else if (hasReported && problems.isEmpty() && now.isReady()) {
             hasReported = false;
-            LOG.info("{}: all hosts are reachable and all groups are healthy again", subject);
+            LOG.info("{}: {} again", subject, healthyState);
         }
+    }
+
+    private static boolean isClusterWarning(NodeHealth.Reason reason) {
+        return (reason.isHostOnly() && !reason.keepsFromWork())
+                || reason == NodeHealth.Reason.MEMBERS_UNREACHABLE
+                || reason == NodeHealth.Reason.ADDRESSES_INCOMPLETE;
     }
 
     /** {@return the line to log; null if there is none} */
@@ -134,7 +147,7 @@ public final class HealthLog {
                                 .toList(),
                         nowNanos)
                 .forEach(LOG::warn);
-        logHostWarnings(now, nowNanos);
+        logClusterWarnings(now, nowNanos);
         if (now.isReady() && hasComplained) {
             hasComplained = false;
             return subject + " is ready again";

@@ -14,9 +14,16 @@ import java.util.List;
  * @param seeds the addresses of the nodes from which this node learns about the cluster, {@code host:port}
  * @param zone this node's zone; empty if none is configured
  * @param cluster the name of the cluster if the node bootstraps or joins automatically; otherwise empty
+ * @param allowsBootstrap whether a node that starts automatically may create a new cluster
  */
 public record JoinConfig(
-        String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone, String cluster) {
+        String address,
+        Bytes foundingRecord,
+        List<Contact> contacts,
+        List<String> seeds,
+        String zone,
+        String cluster,
+        boolean allowsBootstrap) {
     /** Copies the lists. */
     public JoinConfig {
         contacts = List.copyOf(contacts);
@@ -25,7 +32,7 @@ public record JoinConfig(
 
     /** Creates the settings of a node that is added by an explicit membership change. */
     public JoinConfig(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone) {
-        this(address, foundingRecord, contacts, seeds, zone, "");
+        this(address, foundingRecord, contacts, seeds, zone, "", false);
     }
 
     /** Creates settings without a zone. */
@@ -40,11 +47,16 @@ public record JoinConfig(
 
     /** {@return a copy for a node that has found its cluster} */
     public JoinConfig found(Bytes record, List<Contact> reported) {
-        return new JoinConfig(address, record, reported, seeds, zone, cluster);
+        return new JoinConfig(address, record, reported, seeds, zone, cluster, allowsBootstrap);
     }
 
     /** {@return a copy with another zone} */
     public JoinConfig inZone(String other) {
-        return new JoinConfig(address, foundingRecord, contacts, seeds, other, cluster);
+        return new JoinConfig(address, foundingRecord, contacts, seeds, other, cluster, allowsBootstrap);
+    }
+
+    /** {@return a copy that never creates a new cluster} */
+    public JoinConfig withoutBootstrap() {
+        return new JoinConfig(address, foundingRecord, contacts, seeds, zone, cluster, false);
     }
 }

@@ -7,93 +7,177 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
-/** Asks the leader to make this node a member, and repeats the request until it succeeds. Owned by the event loop. */
+/**
+ * Asks the leader to make this node a member, and repeats the request until it succeeds. A node that the cluster
+ * expects is not ready and serves no calls before that, because an orchestrator would take either as permission to stop
+ * the next member. Any other node serves as soon as it has caught up. Owned by the event loop.
+ */
 public final class AutomaticJoin {
+    private static final Logger LOG = NodeLog.of(AutomaticJoin.class);
     private static final long RETRY_NANOS = 200_000_000;
 
     /** The deadline is long, because catching up with a large state may take hours. */
     private static final Duration DEADLINE = Duration.ofDays(1);
 
     private final NodeIdentity identity;
+    private final int self;
     private final Replica replica;
     private final MemberChanges changes;
     private final AddressBook addresses;
     private final MetadataProposer leader;
+    private final Probation probation;
+    private final HostedReplicas replicas;
     private final SplittableRandom ids;
+    private final boolean wasMemberAtStart;
     private @Nullable ChangeCall call;
     private String refusal = "";
+    private String logged = "";
     private long requestedNanos;
-    private volatile String progress;
+    private boolean servesWithoutVote;
+    private boolean isOver;
+    private volatile String progress = "";
 
-    public AutomaticJoin(
+    AutomaticJoin(
             NodeIdentity identity,
             Replica replica,
             MemberChanges changes,
             MetadataProposer leader,
-            AddressBook addresses) {
-        this.addresses = addresses;
+            AddressBook addresses,
+            Probation probation,
+            HostedReplicas replicas) {
         this.identity = identity;
+        this.self = identity.node();
         this.replica = replica;
         this.changes = changes;
         this.leader = leader;
+        this.addresses = addresses;
+        this.probation = probation;
+        this.replicas = replicas;
         this.ids = new SplittableRandom(~identity.storageId() ^ identity.bootCount());
-        this.progress = hasJoined() ? "" : describe("it has just started");
+        this.wasMemberAtStart = replica.register().isMember(self);
+        report(hasVote() ? remainingWork() : "it has just started");
     }
 
-    /** {@return why this node has not finished joining; empty if it has} Any thread may call this. */
+    /** {@return why this node is not ready because of its join; empty if it is} Any thread may call this. */
     public String progress() {
         return progress;
     }
 
-    private boolean hasJoined() {
-        Register register = replica.register();
-        Configuration former = register.former();
-        return register.isRemoved(identity.node())
-                || ((former == null ? register.members() : former).contains(identity.node())
-                        && predecessors().isEmpty());
+    /** {@return whether the join is complete} */
+    public boolean isOver() {
+        return isOver;
     }
 
-    /** {@return the earlier hosts that had this host's address and are still members of the cluster} */
-    public List<Integer> predecessors() {
-        int self = identity.node();
-        return identity.group() != BootstrapConfig.CATALOG || identity.isFounder(self)
+    /** {@return whether the application's commands and reads may run} Once true, the result stays true. */
+    public boolean mayServe() {
+        return servesWithoutVote || hasVote();
+    }
+
+    /** {@return whether the change that added this node is settled} The node may have been removed since. */
+    private boolean hasVote() {
+        Register register = replica.register();
+        Configuration former = register.former();
+        return register.isRemoved(self) || (former == null ? register.members() : former).contains(self);
+    }
+
+    /**
+     * {@return the hosts whose address this new host has taken over, and which are still members} A leader that runs an
+     * earlier version adds a host without removing its predecessor.
+     */
+    public List<Integer> remainingPredecessors() {
+        return identity.group() != BootstrapConfig.CATALOG || wasMemberAtStart || isOver
                 ? List.of()
                 : addresses.sharingAddressWith(self).stream()
-                        .filter(other -> other < self && replica.register().isMember(other))
+                        .filter(replica.register()::isMember)
                         .toList();
     }
 
+    /** {@return what a host that has its vote still waits for; empty if there is nothing} */
+    private String remainingWork() {
+        Register register = replica.register();
+        // After a restart, only the newest host is taken for a successor. Other hosts must not wait for its groups.
+        boolean mayBeSuccessor =
+                !wasMemberAtStart || self == Collections.max(register.members().nodes());
+        if (!mayBeSuccessor || identity.isFounder(self) || register.isRemoved(self)) {
+            return "";
+        } else if (!replicas.isAnnounced(self)) {
+            return "it is adding itself to the catalog";
+        }
+        List<Integer> replaced = new ArrayList<>(replicas.beingReplaced(register));
+        replaced.addAll(remainingPredecessors());
+        return replaced.isEmpty() ? "" : "the groups of the replaced hosts " + replaced + " are getting new replicas";
+    }
+
     /** Called periodically. */
-    public void sweep(long nowNanos) {
-        if (progress.isEmpty() || hasJoined()) {
-            progress = "";
-        } else if (replica.register().isMember(identity.node())) {
-            progress = describe(
-                    predecessors().isEmpty()
-                            ? "the membership change is not settled"
-                            : "the groups of hosts " + predecessors()
-                                    + ", which had this address, are getting new replicas");
+    void sweep(long nowNanos) {
+        if (isOver) {
+            return;
+        } else if (hasVote()) {
+            report(remainingWork());
+        } else if (replica.register().isMember(self)) {
+            report("the membership change is not settled");
         } else if (!leader.problem().isEmpty()) {
             if (call != null && replica.leader() != 0) {
                 // The leader runs an earlier library version. It would add this node without removing the member whose
                 // address this node has taken over.
                 call.cancel();
             }
-            progress = describe(leader.problem());
+            report(leader.problem());
         } else {
-            MembershipChange.Progress reported = request(nowNanos).progress();
-            progress = describe(refusal.isEmpty() || reported.node() != 0 ? reported.why() : refusal);
+            report(seekVote(nowNanos));
         }
+    }
+
+    /** Asks for a vote if the probation is over, and returns what this node waits for. */
+    private String seekVote(long nowNanos) {
+        Probation.Standing standing = probation.standing(replica.leader(), nowNanos);
+        ChangeCall last = call;
+        if (last == null || last.isOver()) {
+            if (standing == null) {
+                return "it is contacting the members";
+            }
+            boolean hasCaughtUp = replica.knownUpTo() - replica.slotOut()
+                    < identity.founding().alpha();
+            servesWithoutVote |= hasCaughtUp && !standing.isExpected();
+            if (!standing.reason().isEmpty()) {
+                log(standing.reason());
+                return standing.reason();
+            }
+        }
+        MembershipChange.Progress reported = request(nowNanos).progress();
+        if (servesWithoutVote && !refusal.isEmpty()) {
+            log(refusal);
+        }
+        String why = refusal.isEmpty() || reported.node() != 0 ? reported.why() : refusal;
+        return why.isEmpty() ? "the membership change is in progress" : why;
+    }
+
+    /** Logs why this node has no vote. The health status does not show that once the node serves. */
+    private void log(String why) {
+        if (!why.equals(logged)) {
+            logged = why;
+            LOG.info("node {} does not vote yet: {}", self, why);
+        }
+    }
+
+    /** Publishes what this node waits for. An empty reason ends the join. */
+    private void report(String why) {
+        isOver = why.isEmpty();
+        progress = isOver || servesWithoutVote ? "" : "it has id " + self + " and has not finished joining: " + why;
     }
 
     private ChangeCall request(long nowNanos) {
@@ -113,9 +197,5 @@ public final class AutomaticJoin {
         requestedNanos = nowNanos;
         changes.add(next);
         return next;
-    }
-
-    private String describe(String why) {
-        return "it has id " + identity.node() + " and has not finished joining" + (why.isEmpty() ? "" : ": " + why);
     }
 }

@@ -77,6 +77,8 @@ public final class MemberChanges implements MembershipHandler {
     private final List<ChangeCall> calls = new ArrayList<>();
     private final Map<Long, Long> wanted =
             new LinkedHashMap<>(); // when each request was last received, in order of arrival
+    private Set<Integer> beingAdded = Set.of(); // the nodes that the first wanted request adds
+    private @Nullable Supplier<JoinRules> joinRules; // null in a hosted group, which no node joins by itself
     private long lastSentNanos;
 
     public MemberChanges(
@@ -170,6 +172,16 @@ public final class MemberChanges implements MembershipHandler {
 
     // ---- while this node leads
 
+    /** Sets the rules for nodes that ask to be added. */
+    void admitJoinsBy(Supplier<JoinRules> rules) {
+        joinRules = rules;
+    }
+
+    /** {@return whether this leader is working on a change that adds a node} */
+    boolean isAdding(int node) {
+        return !wanted.isEmpty() && beingAdded.contains(node);
+    }
+
     /** Handles a change request from another node. */
     public void onChangeRequest(int from, ChangeRequest changeRequest) {
         if (leadership.isLeading()) {
@@ -190,7 +202,8 @@ public final class MemberChanges implements MembershipHandler {
 
     private ChangeStatus lead(ChangeRequest requested) {
         Register register = replica.register();
-        ChangeRequest changeRequest = requested.automatic() ? joins().resolve(requested, register) : requested;
+        JoinRules joins = requested.automatic() && joinRules != null ? joinRules.get() : null;
+        ChangeRequest changeRequest = joins == null ? requested : joins.resolve(requested);
         long slot = register.slotOf(changeRequest.change());
         if (slot != 0) {
             wanted.remove(changeRequest.change());
@@ -202,7 +215,7 @@ public final class MemberChanges implements MembershipHandler {
         if (problem != null) {
             return refuse(changeRequest, problem);
         }
-        String obstacle = changeRequest.automatic() ? joins().obstacle(changeRequest, register) : "";
+        String obstacle = joins == null ? "" : joins.obstacle(changeRequest);
         if (!obstacle.isEmpty()) {
             return refuse(changeRequest, obstacle); // The node asks again, and other changes can run meanwhile.
         }
@@ -213,12 +226,8 @@ public final class MemberChanges implements MembershipHandler {
             return waiting(
                     changeRequest, 0, 0, "the membership change in slot " + register.version() + " is not settled yet");
         }
-        return propose(register, changeRequest);
-    }
-
-    private JoinRules joins() {
-        return new JoinRules(
-                identity, parts.addresses(), parts.connected().get(), node -> storage(replica.register(), node));
+        beingAdded = changeRequest.added();
+        return propose(register, changeRequest, joins == null ? this::storage : joins::storage);
     }
 
     private ChangeStatus refuse(ChangeRequest changeRequest, String problem) {
@@ -323,7 +332,7 @@ public final class MemberChanges implements MembershipHandler {
      * Turns a request into a new configuration. The configuration binds each voter to its data directory, by recording
      * the storage id that the voter uses in protocol messages.
      */
-    private ChangeStatus propose(Register register, ChangeRequest changeRequest) {
+    private ChangeStatus propose(Register register, ChangeRequest changeRequest, IntToLongFunction storageOf) {
         TreeSet<Integer> nodes = new TreeSet<>(nodes(register, changeRequest).toList());
         if (nodes.stream().noneMatch(node -> parts.addresses().kind(node) == Contact.Kind.STATE)) {
             int silent = nodes.stream()
@@ -339,7 +348,7 @@ public final class MemberChanges implements MembershipHandler {
         List<Voter> voters = new ArrayList<>();
         Set<String> zones = new HashSet<>();
         for (int node : nodes) {
-            long storage = changeRequest.automatic() ? joins().storage(node) : storage(register, node);
+            long storage = storageOf.applyAsLong(node);
             if (storage == 0) {
                 return waiting(changeRequest, node, 0, reason(node, 0));
             }
@@ -395,8 +404,8 @@ public final class MemberChanges implements MembershipHandler {
      * Returns a node's storage id. This method does not use the id that was recorded during the handshake. That id
      * might belong to a second process with the same node id, which was never allowed to vote.
      */
-    private long storage(Register register, int node) {
-        long named = register.members().storage(node);
+    long storage(int node) {
+        long named = replica.register().members().storage(node);
         long known = named == 0 ? replica.storage(node) : named;
         return known == 0 ? parts.announcedStorage().applyAsLong(node) : known;
     }

@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
+import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.membership.IsolationDetector;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.membership.SeedSearch;
@@ -39,7 +40,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private final ApplyWakeupPolicy applyWakeup;
     private final SeedCheck seedCheck;
     private final SeedSearch seeds;
-    private final @Nullable AutomaticJoin automaticJoin;
+    private final AutomaticMembership automaticMembership;
     private final MembershipMonitor members;
     private final IsolationDetector isolationDetector;
     private final LeaderPriority leaderPriority;
@@ -80,7 +81,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.addresses().contacts(),
                 parts.mailbox(),
                 now);
-        this.automaticJoin = parts.automaticJoin();
+        this.automaticMembership = parts.automaticMembership();
         this.members = parts.membershipMonitor();
         this.isolationDetector = new IsolationDetector(
                 settings,
@@ -102,6 +103,10 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         this.tickedNanos = now;
         this.sweptNanos = now;
         loop.restrictBy(seedCheck);
+        AutomaticJoin join = automaticMembership.join();
+        if (join != null) {
+            loop.holdCallsFor(join);
+        }
     }
 
     @Override
@@ -161,9 +166,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         isolationDetector.sweep(loop.lastFrameNanos());
         leaderPriority.sweep(nowNanos);
         disks.sweep();
-        if (automaticJoin != null) {
-            automaticJoin.sweep(nowNanos);
-        }
+        automaticMembership.sweep(nowNanos);
         if (health != null) {
             health.logIfDue(nowNanos);
         }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
@@ -47,7 +48,8 @@ public final class NodeStart {
                         join,
                         settings.bind(),
                         settings.limits(),
-                        settings.stateMachine() instanceof Stateless),
+                        settings.stateMachine() instanceof Stateless,
+                        settings.stateMachine() instanceof DurableStateMachine),
                 settings.storage(),
                 settings.transport(),
                 new Launcher.Steps<>(

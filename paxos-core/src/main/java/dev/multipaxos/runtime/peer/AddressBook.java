@@ -58,13 +58,13 @@ public final class AddressBook {
     }
 
     /**
-     * Records the address that a node has announced in an admitted handshake. Two nodes that join with one id can have
-     * the same boot count. The transport receives only from the node that connected last, so this node must also send
-     * to that one. Otherwise neither could complete its join.
+     * Records the contact that a node has announced in an admitted handshake. Two nodes that join with one id can have
+     * the same boot count, and differ in address or zone. The transport receives only from the node that connected
+     * last, so that node's contact applies. Otherwise neither could complete its join.
      */
     public void learnFromHandshake(Contact contact) {
         Contact known = contacts.get(contact.node());
-        if (known != null && known.bootCount() == contact.bootCount() && !isSame(known.address(), contact.address())) {
+        if (known != null && known.bootCount() == contact.bootCount() && !known.equals(contact)) {
             adopt(contact);
         } else {
             learn(contact);
@@ -129,7 +129,14 @@ public final class AddressBook {
     /** Handles a lost connection, and forgets the node if it was removed or has abandoned its join. */
     public void lost(int node) {
         Contact contact = contacts.get(node);
-        if (node != self && (register.isRemoved(node) || (contact != null && isAbandoned(contact)))) {
+        if (register.isRemoved(node) || (contact != null && isAbandoned(contact))) {
+            forget(node);
+        }
+    }
+
+    /** Forgets another node, and stops connecting to it. */
+    public void forget(int node) {
+        if (node != self) {
             contacts.remove(node);
             if (connectedAddresses.remove(node) != null) {
                 transport.disconnect(node);

@@ -6,8 +6,8 @@ import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.JoinConfig;
-import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the cluster and the id of a node that has an empty directory, by applying {@link DiscoveryRules} to rounds of
- * requests. Nothing is written before the result is known. One thread calls {@link #poll}, which never blocks.
+ * requests. No data is written before the result is known. One thread calls {@link #poll}, which never waits for a
+ * response.
  */
 public final class ClusterDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterDiscovery.class);
@@ -50,8 +51,16 @@ public final class ClusterDiscovery {
      * The settings that discovery needs.
      *
      * @param kind "node" or "host", for messages
+     * @param hasOpenStore whether the state machine has already opened its own store
      */
-    public record Settings(String kind, int group, JoinConfig join, String bind, Limits limits, boolean isWitness) {}
+    public record Settings(
+            String kind,
+            int group,
+            JoinConfig join,
+            String bind,
+            Limits limits,
+            boolean isWitness,
+            boolean hasOpenStore) {}
 
     /**
      * The identity with which to start.
@@ -62,6 +71,7 @@ public final class ClusterDiscovery {
     public record Identity(int node, JoinConfig join, Transport transport) {}
 
     private final Settings settings;
+    private final EmptyDirectory directory;
     private final List<String> listed;
     private final DiscoveryResponse.Empty self;
     private final DiscoveryResponder responder;
@@ -79,18 +89,30 @@ public final class ClusterDiscovery {
     /** {@return the discovery, which has bound the port; null if the directory has been used before} */
     public static @Nullable ClusterDiscovery begin(
             Settings settings, DurableStorage storage, Transport transport, TimeSource time) throws IOException {
-        Bytes stored = storage.foundingRecord();
-        return stored == null || stored.length() > 0 ? null : new ClusterDiscovery(settings, transport, time);
+        if (!EmptyDirectory.isEmpty(storage)) {
+            return null;
+        }
+        EmptyDirectory directory = new EmptyDirectory(storage);
+        try {
+            return new ClusterDiscovery(settings, directory, transport, time);
+        } catch (Throwable failure) {
+            directory.release();
+            throw failure;
+        }
     }
 
-    private ClusterDiscovery(Settings settings, Transport unstarted, TimeSource time) throws IOException {
+    private ClusterDiscovery(Settings settings, EmptyDirectory directory, Transport unstarted, TimeSource time)
+            throws IOException {
         JoinConfig join = settings.join();
         Limits limits = settings.limits();
         this.settings = settings;
+        this.directory = directory;
         this.listed = join.seeds().stream().map(Address::plain).sorted().toList();
         String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group())
                 + " at " + listed + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes()
-                + ", frameBytes " + limits.frameBytes();
+                + ", frameBytes " + limits.frameBytes()
+                // A difference in this text keeps the other nodes from bootstrapping too, whatever their version.
+                + (join.allowsBootstrap() ? "" : ", allowBootstrap(false)");
         this.self = new DiscoveryResponse.Empty(
                 join.cluster(),
                 Address.plain(join.address()),
@@ -98,9 +120,9 @@ public final class ClusterDiscovery {
                 shared,
                 join.zone(),
                 settings.isWitness());
-        this.responder = new DiscoveryResponder(settings.group(), self, this::reason, time);
+        this.responder = new DiscoveryResponder(settings.group(), self, directory, this::reason, time);
         this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
-        this.requests = new DiscoveryRequests(transport, settings.group());
+        this.requests = new DiscoveryRequests(transport, settings.group(), self.address());
         this.begunNanos = time.nanoTime();
         this.roundNanos = begunNanos;
         this.polledNanos = begunNanos;
@@ -125,10 +147,34 @@ public final class ClusterDiscovery {
 
     public void close() {
         transport.close();
+        directory.release();
     }
 
-    /** {@return the identity; null while the node must wait} */
-    public @Nullable Identity poll(long nowNanos) throws WireException {
+    /**
+     * {@return the identity; null while the node must wait}
+     *
+     * @throws IOException if the directory cannot be read, or the node cannot use the data that has appeared in it
+     */
+    public @Nullable Identity poll(long nowNanos) throws IOException {
+        Identity found = advance(nowNanos);
+        if (found == null) {
+            return null;
+        }
+        Identity identity = directory.isStillEmpty() ? found : resumed();
+        directory.release();
+        return identity;
+    }
+
+    private Identity resumed() throws IOException {
+        if (settings.hasOpenStore()) {
+            throw new IOException(directory + " was empty at the start and has data now, but the state machine opened"
+                    + " its store before that. Restart the process, and mount its volumes before it starts");
+        }
+        reason = "data has appeared in its directory, and it is starting from that data";
+        return new Identity(0, settings.join(), transport);
+    }
+
+    private @Nullable Identity advance(long nowNanos) throws IOException {
         // Time in which the process was paused does not count as listening.
         listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN);
         polledNanos = nowNanos;
@@ -137,6 +183,8 @@ public final class ClusterDiscovery {
             return requested.isDone() ? onId(requested.join()) : null;
         } else if (!isInRound && nowNanos - roundNanos < 0) {
             return null;
+        } else if (!isInRound && !directory.isStillEmpty()) {
+            return resumed();
         } else if (!isInRound) {
             isInRound = true;
             roundNanos = nowNanos;
@@ -159,13 +207,18 @@ public final class ClusterDiscovery {
             isInRound = false;
             roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - begunNanos) / 20);
         }
-        if (decision instanceof DiscoveryRules.Wait wait) {
+        if (decision instanceof DiscoveryRules.Bootstrap first
+                && first.isFirst()
+                && !settings.join().allowsBootstrap()) {
+            reason = "all listed directories are empty, and allowBootstrap(false) forbids a new cluster. Check that"
+                    + " the volumes are mounted, and that " + directory + " is the right one";
+        } else if (decision instanceof DiscoveryRules.Wait wait) {
             reason = wait.reason();
         } else if (decision instanceof DiscoveryRules.Join join) {
             if (self.certifiedNode() != 0) {
                 return joined(self.certifiedNode(), join.member());
             }
-            idRequest = requests.send(join.address(), true);
+            idRequest = requests.send(join.leaderAddress(), true);
         } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
             if (!bootstrap.isFirst() || listenedNanos >= LISTEN_NANOS) {
                 LOG.info(

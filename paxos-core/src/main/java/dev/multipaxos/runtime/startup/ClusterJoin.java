@@ -111,7 +111,7 @@ public final class ClusterJoin {
         if (certified != 0) {
             return certified;
         }
-        DiscoveryResponse response = new DiscoveryRequests(transport, settings.group())
+        DiscoveryResponse response = new DiscoveryRequests(transport, settings.group(), joinConfig.address())
                 .send(responder, true)
                 .join()
                 .response();

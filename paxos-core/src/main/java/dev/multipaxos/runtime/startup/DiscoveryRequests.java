@@ -11,25 +11,32 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the requests with which a node looks for its cluster. */
-record DiscoveryRequests(Transport transport, int group) {
+/**
+ * Sends the requests with which a node looks for its cluster.
+ *
+ * @param ownAddress the advertised address of this node
+ */
+public record DiscoveryRequests(Transport transport, int group, String ownAddress) {
     /**
      * The outcome of a request.
      *
      * @param response null if the request failed
      * @param failure why the request failed, starting with the address
      */
-    record Outcome(@Nullable DiscoveryResponse response, String failure) {}
+    public record Outcome(@Nullable DiscoveryResponse response, String failure) {}
 
     static Bytes hello(int group) {
         return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, group, false, true));
     }
 
     /** {@return a future that completes within the transport's timeout, and never fails} */
-    CompletableFuture<Outcome> send(String address, boolean wantsId) {
+    public CompletableFuture<Outcome> send(String address, boolean wantsId) {
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         transport.ask(
-                address, hello(group), ClientCodec.head(new ClientMessage.Discover(wantsId)), new Transport.Answer() {
+                address,
+                hello(group),
+                ClientCodec.head(new ClientMessage.Discover(wantsId, ownAddress)),
+                new Transport.Answer() {
                     @Override
                     public void answered(Bytes frame) {
                         try {

@@ -13,11 +13,13 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the inbound connections of a node that has an empty directory. The node tells other new nodes that it is
@@ -30,23 +32,36 @@ final class DiscoveryResponder {
 
     private final int group;
     private final DiscoveryResponse.Empty self;
+    private final EmptyDirectory directory;
     private final Supplier<String> reason;
     private final TimeSource time;
     private final Map<String, Long> membersSeenNanos = new TreeMap<>(); // guarded by this
 
-    DiscoveryResponder(int group, DiscoveryResponse.Empty self, Supplier<String> reason, TimeSource time) {
-        this.time = time;
+    DiscoveryResponder(
+            int group,
+            DiscoveryResponse.Empty self,
+            EmptyDirectory directory,
+            Supplier<String> reason,
+            TimeSource time) {
         this.group = group;
         this.self = self;
+        this.directory = directory;
         this.reason = reason;
+        this.time = time;
     }
 
     Bytes hello() {
         return DiscoveryRequests.hello(group);
     }
 
+    /** {@return the report that the directory is empty; null if that is not certain any more} */
+    @Nullable
     Bytes response() {
-        return ClientCodec.head(new ClientMessage.Discovered(self));
+        try {
+            return directory.isStillEmpty() ? ClientCodec.head(new ClientMessage.Discovered(self)) : null;
+        } catch (IOException e) {
+            return null; // The next round of the discovery reads the directory too, and reports the error.
+        }
     }
 
     Transport.Verdict judge(Bytes bytes) {

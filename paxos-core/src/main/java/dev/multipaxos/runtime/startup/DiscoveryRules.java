@@ -32,8 +32,14 @@ final class DiscoveryRules {
     /** The node becomes an initial member. {@code isFirst} is true if no other node has done so yet. */
     record Bootstrap(int node, Bytes foundingRecord, boolean isFirst) implements Decision {}
 
-    /** The node requests an id from the member at an address. */
-    record Join(String address, Initialized member) implements Decision {}
+    /** The node requests an id. {@code member} is the response from {@code address}. */
+    record Join(String address, Initialized member) implements Decision {
+        /** {@return where to request the id} Only the leader can give a node an unused id for a second time. */
+        String leaderAddress() {
+            ClientMessage.Description view = member.view();
+            return view.leader() == view.node() ? address : view.addresses().getOrDefault(view.leader(), address);
+        }
+    }
 
     record Wait(String reason) implements Decision {}
 

@@ -170,7 +170,12 @@ public final class EarlyTransport implements Transport {
             if (receiver != null || responder == null) {
                 return false;
             }
-            transport.sendToClient(connection, responder.response(), Bytes.EMPTY);
+            Bytes response = responder.response();
+            if (response == null) {
+                transport.closeClient(connection);
+            } else {
+                transport.sendToClient(connection, response, Bytes.EMPTY);
+            }
             transport.flush();
             return true;
         }

@@ -8,7 +8,6 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.Objects;
@@ -120,8 +119,7 @@ public final class Launcher<T> {
     }
 
     /** {@return the identity that the discovery has found for this process; null if the start was cancelled} */
-    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search)
-            throws WireException {
+    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search) throws IOException {
         long warnedNanos = System.nanoTime();
         String warned = "";
         while (!isCancelled) {

@@ -19,6 +19,7 @@ import java.util.List;
  * @param priority the leader priority
  * @param forgetsRefusal whether to start even if this data directory has recorded that the other members refused it
  * @param cluster the name of the cluster if the member joins automatically; otherwise empty
+ * @param listed the address list of a member that joins automatically; otherwise empty
  */
 public record MemberStart(
         BootstrapCheck bootstrap,
@@ -28,7 +29,8 @@ public record MemberStart(
         String zone,
         int priority,
         boolean forgetsRefusal,
-        String cluster) {
+        String cluster,
+        List<String> listed) {
 
     /**
      * Describes the start of a member that has its own address and storage.
@@ -45,7 +47,8 @@ public record MemberStart(
                 settings.zone(),
                 settings.priority(),
                 settings.forgetsRefusal(),
-                join == null ? "" : join.cluster());
+                join == null ? "" : join.cluster(),
+                join != null && join.isAutomatic() ? join.seeds() : List.of());
     }
 
     /**
@@ -53,6 +56,6 @@ public record MemberStart(
      * of a cluster of hosts.
      */
     public static MemberStart of(BootstrapConfig bootstrap) {
-        return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false, "");
+        return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false, "", List.of());
     }
 }

@@ -324,7 +324,9 @@ public final class ClientCodec {
             case ClientHead.DESCRIBE_FIELD_NUMBER -> {
                 MembersProto.Describe request = HeaderFields.readMessage(in, DESCRIBE);
                 return request.hasDiscover()
-                        ? new ClientMessage.Discover(request.getDiscover().getWantsId())
+                        ? new ClientMessage.Discover(
+                                request.getDiscover().getWantsId(),
+                                request.getDiscover().getAddress())
                         : new ClientMessage.Describe(request.getId());
             }
             case ClientHead.DISCOVERED_FIELD_NUMBER -> {

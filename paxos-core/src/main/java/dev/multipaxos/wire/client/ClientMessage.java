@@ -161,8 +161,9 @@ public sealed interface ClientMessage {
      * version responds with a {@link Description} instead.
      *
      * @param wantsId whether the sender asks for a node id. The responder then proposes a command that assigns one
+     * @param address the sender's advertised address; empty if the sender does not report it
      */
-    record Discover(boolean wantsId) implements ClientMessage {}
+    record Discover(boolean wantsId, String address) implements ClientMessage {}
 
     /**
      * The response to {@link Discover}.

@@ -23,7 +23,9 @@ final class DiscoveryFields {
                 ClientProto.ClientHead.DESCRIBE_FIELD_NUMBER,
                 MembersProto.Describe.newBuilder()
                         .setId(1)
-                        .setDiscover(MembersProto.Discover.newBuilder().setWantsId(request.wantsId()))
+                        .setDiscover(MembersProto.Discover.newBuilder()
+                                .setWantsId(request.wantsId())
+                                .setAddress(request.address()))
                         .build());
     }
 
@@ -48,7 +50,9 @@ final class DiscoveryFields {
                     .addAllMet(node.met())
                     .addAllConnected(node.connected())
                     .setAssigned(node.assigned())
-                    .setProblem(node.problem());
+                    .setProblem(node.problem())
+                    .setListsRequester(node.listsRequester())
+                    .setRecentJoins(node.recentJoins());
             view.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
         }
         return new DecodedHeader(ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER, proto.build());
@@ -81,6 +85,8 @@ final class DiscoveryFields {
                 proto.getMetList(),
                 proto.getConnectedList(),
                 (int) HeaderFields.notNegative("the assigned node id", proto.getAssigned()),
-                proto.getProblem());
+                proto.getProblem(),
+                proto.getListsRequester(),
+                (int) HeaderFields.notNegative("the number of joins", proto.getRecentJoins()));
     }
 }

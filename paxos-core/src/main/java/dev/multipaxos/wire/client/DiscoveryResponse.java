@@ -31,6 +31,8 @@ public sealed interface DiscoveryResponse {
      * @param connected the members to which the responder is connected
      * @param assigned the node id that the cluster has assigned to the requesting node, or 0
      * @param problem why no id was assigned although one was requested; otherwise empty
+     * @param listsRequester whether the responder's address list contains the address of the requesting node
+     * @param recentJoins how many nodes at that address have recently become members
      */
     record Initialized(
             String cluster,
@@ -39,11 +41,13 @@ public sealed interface DiscoveryResponse {
             List<Integer> met,
             List<Integer> connected,
             int assigned,
-            String problem)
+            String problem,
+            boolean listsRequester,
+            int recentJoins)
             implements DiscoveryResponse {
         /** {@return a copy with the outcome of a request for an id} */
         public Initialized withId(int id, String whyNot) {
-            return new Initialized(cluster, view, votes, met, connected, id, whyNot);
+            return new Initialized(cluster, view, votes, met, connected, id, whyNot, listsRequester, recentJoins);
         }
     }
 }

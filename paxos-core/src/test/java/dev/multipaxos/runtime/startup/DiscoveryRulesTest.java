@@ -48,7 +48,9 @@ class DiscoveryRulesTest {
                         state.contains("met") ? List.of(1) : List.of(),
                         List.of(),
                         0,
-                        ""),
+                        "",
+                        false,
+                        0),
                 "");
     }
 

@@ -202,6 +202,14 @@ public final class StorageDirectory {
         manifest = next;
     }
 
+    /** Throws if the directory has lost its identity file, and so only appears to be empty. */
+    public void checkUnusedIfUnformatted() throws IOException {
+        List<String> names = disk.list();
+        if (!names.contains(IdentityFile.FILE)) {
+            checkUnused(names);
+        }
+    }
+
     /**
      * Checks that a directory without an identity file has never been used. It may hold only the files that an
      * interrupted formatting left.

@@ -1,0 +1,147 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.BootstrapBarrier;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.spi.Transport;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects and runs the components of automatic membership, for a node or for the catalog of a host. Every such member
+ * serves the nodes that come to join. A member that was started with {@code cluster(…)} also joins by itself. Owned by
+ * the event loop, except where stated otherwise.
+ */
+public final class AutomaticMembership {
+
+    /**
+     * The collaborators of this class.
+     *
+     * @param executedMembers returns the membership according to the executed slots, on any thread
+     */
+    public record Parts(
+            Replica replica,
+            MemberChanges changes,
+            MetadataProposer metadata,
+            PendingReads reads,
+            ClientService clients,
+            Handshake handshake,
+            BootstrapBarrier barrier,
+            AddressBook addresses,
+            PeerDiskStatus disks,
+            Supplier<Set<Integer>> connected,
+            Supplier<Register> executedMembers) {}
+
+    private final Parts parts;
+    private final AddressList list;
+    private final JoinHistory history;
+    private final @Nullable AutomaticJoin join;
+
+    public AutomaticMembership(
+            NodeIdentity identity,
+            MemberStart start,
+            Transport transport,
+            HostedReplicas replicas,
+            Parts parts,
+            TurnClock clock) {
+        this.parts = parts;
+        AddressBook addresses = parts.addresses();
+        MemberChanges changes = parts.changes();
+        AddressProbe probe = new AddressProbe(identity, parts.handshake(), transport, clock);
+        this.list = new AddressList(identity, start.listed(), addresses, probe);
+        this.history = new JoinHistory(addresses, clock.nowNanos());
+        this.join = start.cluster().isEmpty()
+                ? null
+                : new AutomaticJoin(
+                        identity,
+                        parts.replica(),
+                        changes,
+                        parts.metadata(),
+                        addresses,
+                        new Probation(identity, addresses, list, probe),
+                        replicas);
+        changes.admitJoinsBy(() -> new JoinRules(
+                identity,
+                parts.replica().register(),
+                addresses,
+                probe,
+                replicas,
+                parts.connected().get(),
+                parts.disks().nodes(),
+                changes::storage));
+        parts.clients()
+                .setDiscovery(new DiscoveryService(
+                        start.cluster().isEmpty() ? identity.founding().name() : start.cluster(),
+                        identity,
+                        changes,
+                        parts.handshake(),
+                        parts.barrier(),
+                        parts.connected(),
+                        list,
+                        history,
+                        new IdAssigner(changes, parts.metadata(), this::readMembers, clock))::respond);
+    }
+
+    private CompletableFuture<Register> readMembers(long deadlineNanos) {
+        RequestBudget own = new RequestBudget(1, 0); // The application's calls must not be able to block a join.
+        own.enter(1, 0);
+        ReadCall<Register> read = new ReadCall<>(
+                own,
+                Freshness.of(Consistency.LINEARIZABLE),
+                at -> parts.executedMembers().get(),
+                deadlineNanos);
+        parts.reads().add(read.terms().guarantee(), read);
+        return read.future();
+    }
+
+    /** Called periodically. */
+    public void sweep(long nowNanos) {
+        list.sweep();
+        if (parts.replica().leader() != 0) {
+            history.sweep(parts.replica().register(), parts.connected(), nowNanos);
+        }
+        if (join != null) {
+            join.sweep(nowNanos);
+        }
+    }
+
+    /** {@return the task that makes this node a member; null unless it was started with {@code cluster(…)}} */
+    public @Nullable AutomaticJoin join() {
+        return join;
+    }
+
+    /** {@return the value of {@link dev.multipaxos.NodeStatus.Members#joining}} Any thread may call this. */
+    public String joining() {
+        return join == null ? "" : join.progress();
+    }
+
+    /** {@return the value of {@link dev.multipaxos.NodeStatus.Members#unlisted}} Any thread may call this. */
+    public List<Integer> unlisted() {
+        return Objects.requireNonNullElse(list.missing(), List.of());
+    }
+
+    /**
+     * {@return whether a node is kept waiting for a vote, which may take minutes or need an operator} Any thread may
+     * call this.
+     */
+    public boolean isKeptWaiting(int node) {
+        return join != null && history.waiting().contains(node);
+    }
+}

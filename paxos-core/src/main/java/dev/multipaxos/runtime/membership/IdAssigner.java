@@ -1,0 +1,99 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.startup.ClusterJoin;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
+
+/**
+ * Assigns ids to new nodes. A new id comes from a counter in the log. A process in a crash loop asks again at each
+ * start, so the leader gives it the same id until that id has belonged to a member. Owned by the event loop.
+ */
+final class IdAssigner {
+    /** This timeout is shorter than the timeout of the requesting node's transport. */
+    private static final long ASSIGN_NANOS = 4_000_000_000L;
+
+    private static final int ADDRESSES_MAX = 1_024;
+
+    private final MemberChanges changes;
+    private final MetadataProposer proposer;
+    private final LongFunction<CompletableFuture<Register>> readMembers;
+    private final TurnClock clock;
+    // The last id of each address. A node that fails before it connects to the members leaves no other trace.
+    private final Map<String, Integer> assigned = new ConcurrentHashMap<>();
+
+    /** {@code readMembers} makes a linearizable read of the membership, with the given deadline. */
+    IdAssigner(
+            MemberChanges changes,
+            MetadataProposer proposer,
+            LongFunction<CompletableFuture<Register>> readMembers,
+            TurnClock clock) {
+        this.changes = changes;
+        this.proposer = proposer;
+        this.readMembers = readMembers;
+        this.clock = clock;
+    }
+
+    /** {@return why no id can be assigned now; empty if one can} */
+    String problem() {
+        return proposer.problem();
+    }
+
+    /**
+     * {@return the id for the node at an address} The future completes on any thread of the node.
+     *
+     * @param address empty if the node has not reported it
+     */
+    CompletableFuture<Integer> assign(String address, ClientMessage.Description view, Set<Integer> connected) {
+        long deadlineNanos = clock.nowNanos() + ASSIGN_NANOS;
+        String plain = Address.plain(address);
+        int unused = view.leader() == view.node() && !plain.isEmpty() ? unusedId(plain, view) : 0;
+        if (unused == 0) {
+            if (assigned.size() >= ADDRESSES_MAX) {
+                assigned.clear();
+            }
+            MetadataUpdate next =
+                    new MetadataUpdate(MetadataUpdate.Kind.ASSIGN_ID, "", 0, 0, 0, ClusterJoin.free(view) - 1L);
+            return proposer.propose(next, deadlineNanos).thenApply(id -> {
+                assigned.put(plain, id);
+                return id;
+            });
+        } else if (connected.contains(unused) || changes.isAdding(unused)) {
+            return CompletableFuture.failedFuture(stillJoining(unused));
+        }
+        // The read waits for any change that an earlier leader has proposed.
+        return readMembers.apply(deadlineNanos).thenApply(register -> {
+            if (register.named().containsAll(unused, unused)) {
+                throw stillJoining(unused);
+            }
+            return unused;
+        });
+    }
+
+    private static IllegalStateException stillJoining(int node) {
+        return new IllegalStateException("node " + node + " has the same address and is still joining");
+    }
+
+    /** {@return the id of the last node at an address, if that id can be given out again; otherwise 0} */
+    private int unusedId(String address, ClientMessage.Description view) {
+        int last = view.contacts().stream()
+                .filter(contact -> Address.plain(contact.address()).equals(address))
+                .mapToInt(Contact::node)
+                .reduce(assigned.getOrDefault(address, 0), Math::max);
+        // A node that has restarted or moved has a persistent directory, and may come back with its id.
+        boolean mayReturn = view.contacts().stream()
+                .anyMatch(contact -> contact.node() == last
+                        && (contact.bootCount() > 1
+                                || !Address.plain(contact.address()).equals(address)));
+        return last == 0 || mayReturn || view.register().named().containsAll(last, last) ? 0 : last;
+    }
+}
