@@ -354,7 +354,8 @@ public final class HostCalls {
         Set<Integer> reachableHosts = host.catalogNode().gate().connected();
         reachableHosts.removeIf(id -> catalog.host(id) != null
                 && !loop.peers().inTouch().contains(id)); // A joining host may not have sent a heartbeat yet.
-        reachableHosts.removeIf(automaticMembership()::isKeptWaiting);
+        reachableHosts.removeIf(
+                id -> catalog.host(id) == null && automaticMembership().isKeptWaiting(id));
         reachableHosts.add(host.self());
         return List.copyOf(reachableHosts);
     }

@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.Contact;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -100,14 +101,28 @@ record JoinRules(
 
     /** An additional voter would raise the quorum, which the remaining members might then be unable to form alone. */
     private String obstacleToAdding(ChangeRequest request) {
-        List<Integer> away = register.members().nodes().stream()
-                .filter(member -> !isReachable(member))
-                .toList();
+        List<Integer> away = new ArrayList<>();
+        boolean isComplete = true;
+        for (int member : register.members().nodes()) {
+            // The connection to a machine that has just lost power stays open for a while, so each member must respond.
+            String address = addresses.members().get(member);
+            if (!isReachable(member) || address == null) {
+                away.add(member);
+            } else if (member != leader.node()) {
+                AddressProbe.Finding responder = probe.at(address);
+                isComplete &= responder != null;
+                if (responder != null && responder.node() != member) {
+                    away.add(member);
+                }
+            }
+        }
         List<Integer> full =
                 fullDisks.stream().filter(register.members()::contains).toList();
         if (!away.isEmpty()) {
             return "members " + away + " are unreachable, so no voter is added. Start them. If one is permanently lost"
                     + " and had another address, call " + explicitReplacement(away.get(0), request);
+        } else if (!isComplete) {
+            return "the leader is checking that all members respond";
         }
         return full.isEmpty() ? "" : "the disks of members " + full + " are full, so no voter is added";
     }

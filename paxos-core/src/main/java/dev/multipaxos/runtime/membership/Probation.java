@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Probation {
     /** The wait of a process that no address list names, and that does not replace a member. */
-    static final Duration UNLISTED = Duration.ofMinutes(5);
+    private static final Duration UNLISTED = Duration.ofMinutes(5);
 
     /** This many nodes can join at one address without a wait. After that, the wait doubles with each join. */
     private static final int FREE_JOINS = 3;

@@ -60,6 +60,20 @@ class AutomaticMembershipTest {
         cluster.awaitWhole(all);
     }
 
+    @Test
+    void no_voter_is_added_while_a_member_is_connected_but_does_not_respond() {
+        AutomaticCluster cluster = cluster(Kind.NODES, 3);
+        List<AutomaticProcess> all = cluster.bootstrap(false);
+        AutomaticProcess leader = all.remove(all.get(0).status().leader() - 1);
+        all.get(0).freeze();
+
+        AutomaticProcess added = cluster.start(added(cluster, "new:1"));
+        cluster.pass(SHORTLY);
+
+        assertThat(added.hasId()).isTrue();
+        assertThat(leader.members()).containsExactly(1, 2, 3);
+    }
+
     @ParameterizedTest
     @EnumSource(Kind.class)
     void the_advised_call_replaces_a_lost_member_by_a_machine_with_another_address(Kind kind) {

@@ -93,6 +93,7 @@ final class AutomaticProcess {
     private @Nullable HostRuntime host;
     private PaxosException.@Nullable StorageRefused refusal;
     private boolean isRunning = true;
+    private boolean isFrozen;
 
     AutomaticProcess(Config config, boolean isHost, AddressNetwork network, SplittableRandom random) {
         this.config = config;
@@ -245,7 +246,7 @@ final class AutomaticProcess {
     /** Runs a step. The only acceptable reason to stop is that the other members refuse the directory. */
     private void guarded(HostThreads.Work work) {
         try {
-            if (isRunning) {
+            if (isRunning && !isFrozen) {
                 work.run();
             }
         } catch (PaxosException.StorageRefused refused) {
@@ -254,6 +255,11 @@ final class AutomaticProcess {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Stops the process for good, but leaves its connections open. */
+    void freeze() {
+        isFrozen = true;
     }
 
     void kill() {
