@@ -69,13 +69,17 @@ class CommandCheckTest {
         });
         try (Service<String, String> service = Service.steady(Echo::new, id -> waits, Codec.utf8())) {
             assertThat(service.client.propose("first").join()).isEqualTo("first");
-            CompletableFuture<String> waiting = service.client.propose("wait");
-            PaxosNode<String, String> leader = service.node(SteadyLeader.LEADER);
-            for (int i = 0; i < 200; i++) {
-                assertThat(leader.propose("own " + i).join()).isEqualTo("own " + i);
+            // The call must outlast the loop below, however slow the machine is.
+            CompletableFuture<String> waiting = service.client.propose("wait", Duration.ofHours(1));
+            try {
+                PaxosNode<String, String> leader = service.node(SteadyLeader.LEADER);
+                for (int i = 0; i < 200; i++) {
+                    assertThat(leader.propose("own " + i).join()).isEqualTo("own " + i);
+                }
+                assertThat(waiting).isNotDone();
+            } finally {
+                released.countDown(); // Otherwise the blocked thread would make later tests fail.
             }
-            assertThat(waiting).isNotDone();
-            released.countDown();
             assertThat(waiting.join()).isEqualTo("wait");
         }
     }
