@@ -17,7 +17,7 @@ class FaultToleranceTest {
             SplittableRandom random = new SplittableRandom(seed);
             Configuration members = randomMembers(random);
             long all = (1L << members.size()) - 1;
-            long failed = random.nextLong() & random.nextLong() & all;
+            long failed = random.nextBoolean() ? 0 : random.nextLong() & all;
             int fewest = members.size();
             for (long more = 0; more <= all; more++) {
                 long left = all & ~failed & ~more;
