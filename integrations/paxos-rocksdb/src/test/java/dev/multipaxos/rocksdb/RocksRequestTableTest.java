@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.RequestId;
@@ -10,12 +11,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.AbstractComparator;
 
 class RocksRequestTableTest {
     private final RocksRequestTable<String> requests = new RocksRequestTable<>(Codec.utf8(), Duration.ofSeconds(1));
@@ -58,6 +61,28 @@ class RocksRequestTableTest {
                 assertThat(longer.executeOnce(at(5_001), rows, id(3), () -> "again")
                                 .state())
                         .isEqualTo(State.EXPIRED);
+            });
+        }
+    }
+
+    @Test
+    void a_custom_comparator_makes_the_table_neither_delete_other_rows_nor_confuse_requests(@TempDir Path directory)
+            throws IOException {
+        // This order ignores case and the prefix of the table's keys.
+        Comparator<String> order =
+                Comparator.comparing(key -> key.replace("__requests/", ""), String.CASE_INSENSITIVE_ORDER);
+        byte[] other = {0, 0, 0, 0, 0, 0, 0, 1};
+        try (AbstractComparator comparator = TextComparator.of("suffix", order);
+                Table table = new Table(RocksStore.at(directory)
+                        .withFamilyOptions((family, options) -> options.setComparator(comparator)))) {
+            table.start();
+            table.write(rows -> {
+                rows.put(other, other);
+                requests.resolve(at(1_010), rows, id('a'));
+                assertThat(rows.get(other)).isEqualTo(other);
+                assertThat(requests.resolve(at(1_010), rows, id('a')).state()).isEqualTo(State.CANCELLED);
+                assertThatThrownBy(() -> requests.resolve(at(1_010), rows, id('A')))
+                        .hasMessageContaining("comparator");
             });
         }
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.StoreFactory;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.files.Directories;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -29,10 +31,12 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.AbstractComparator;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.CompactionStyle;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.StringAppendOperator;
 
 class RocksStoreTest {
     @TempDir
@@ -150,6 +154,92 @@ class RocksStoreTest {
         RocksStore fifo =
                 store("b").withFamilyOptions((family, options) -> options.setCompactionStyle(CompactionStyle.FIFO));
         assertThatThrownBy(new Table(fifo)::start).hasMessageContaining("does not support FIFO");
+    }
+
+    @Test
+    void a_merge_operator_that_does_not_exist_is_refused() {
+        RocksStore store = store("a").withFamilyOptions((family, options) -> options.setMergeOperatorName("uint46add"));
+        assertThatThrownBy(new Table(store)::start).hasMessageContaining("setMergeOperatorName(uint46add)");
+    }
+
+    @Test
+    void a_release_that_added_a_merge_operator_can_be_rolled_back_but_its_operator_cannot_be_replaced()
+            throws IOException {
+        RocksStore later = store("a")
+                .withFamilyOptions((family, options) -> options.setMergeOperator(new StringAppendOperator(';')));
+        filled(store("a"), 1).close();
+        try (Table table = new Table(later)) {
+            table.start();
+            table.write(transaction -> transaction.put(bytes("k"), bytes("a")));
+            table.requestFlush().join();
+            table.write(transaction -> transaction.merge("default", bytes("k"), bytes("b")));
+        }
+        try (Table earlier = new Table(store("a"));
+                Table other = filled(
+                        store("b").withFamilyOptions((family, options) -> options.setMergeOperatorName("stringappend")),
+                        1)) {
+            earlier.start();
+            assertThat(Table.text(earlier.state(), "k")).isEqualTo("a;b");
+            earlier.run(transaction -> assertThatThrownBy(() -> transaction.merge("default", bytes("k"), bytes("c")))
+                    .hasMessageContaining("no merge operator"));
+
+            byte[] snapshot = snapshot(earlier);
+            assertThatThrownBy(() -> other.install(7, List.of(), new ByteArrayInputStream(snapshot)))
+                    .isInstanceOf(StoreFailedException.class)
+                    .hasMessageContainingAll("delimiter \";\"", "delimiter \",\"");
+        }
+    }
+
+    /** In the order of their bytes, the files of this family overlap and are out of order. */
+    @Test
+    void an_undeclared_family_keeps_its_rows_without_its_comparator() throws Exception {
+        List<String> keys = List.of("2", "9", "10", "30", "100", "1000");
+        try (AbstractComparator numeric = TextComparator.of("by=number", TextComparator.NUMERIC)) {
+            RocksStore later = store("a").withFamilies("numbers").withFamilyOptions((family, options) -> {
+                if (family.equals("numbers")) {
+                    options.setComparator(numeric).setNumLevels(9);
+                }
+            });
+            Path path = new StoreDirectory(later.directory()).current();
+            try (Database database = Database.open(later, path, Database.Mode.CREATE)) {
+                for (int i = 0; i < keys.size(); i++) {
+                    database.db().put(database.family("numbers"), bytes(keys.get(i)), bytes("v"));
+                    if (i % 2 == 1) {
+                        database.db().compactRange(database.family("numbers"));
+                    }
+                }
+                assertThat(database.db().getProperty(database.family("numbers"), "rocksdb.num-files-at-level8"))
+                        .isEqualTo("3");
+            }
+            try (Table earlier = filled(store("a"), 5)) {
+                earlier.install(7, List.of(), new ByteArrayInputStream(snapshot(earlier)));
+            }
+            try (Table table = new Table(later)) {
+                table.start();
+                assertThat(table.state().scan("numbers", KeyRange.all()).map(KeyValue::key))
+                        .containsExactlyElementsOf(
+                                keys.stream().map(Table::bytes).toList());
+            }
+        }
+    }
+
+    @Test
+    void the_groups_of_a_host_share_one_trial_even_if_each_has_its_own_function() throws IOException {
+        AtomicInteger calls = new AtomicInteger();
+        StoreFactory<Table> groups = store("host")
+                .perGroup((group, store) -> new Table(store.withFamilyOptions((family, options) -> {
+                    calls.incrementAndGet();
+                    options.setMergeOperator(new StringAppendOperator('|'));
+                })));
+        for (int number = 1; number <= 3; number++) {
+            calls.set(0);
+            try (Table table = groups.make("group-" + number, number)) {
+                table.start();
+            }
+            assertThat(Directories.list(directory.resolve("host/store-" + number)))
+                    .hasSize(1);
+        }
+        assertThat(calls).hasValue(1);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.multipaxos.files.Directories;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -98,6 +99,11 @@ class Table extends RocksStateMachine<String, String> {
         long opened = open(entry -> {});
         slot = Math.max(0, opened);
         return opened;
+    }
+
+    void installAt(long installed, InputStream snapshot) throws IOException {
+        install(installed, List.of(), snapshot);
+        slot = installed;
     }
 
     /** Applies one command of the next slot. */
