@@ -1,7 +1,6 @@
 package dev.multipaxos.rocksdb;
 
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Spliterator;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,17 +16,20 @@ final class Cursor implements Spliterator<KeyValue> {
     private final RocksReader reader;
     private final boolean isReversed;
     private final ArrayDeque<AbstractNativeReference> natives = new ArrayDeque<>(4);
+    private final String familyName;
     private final ColumnFamilyHandle family;
     private final KeyRange range;
     private final long scope;
     private @Nullable RocksIterator current;
+    private @Nullable RocksIterator forwards; // see newestSpelling
     private byte @Nullable [] lastKey;
     private long version;
     private boolean isExhausted;
 
-    Cursor(RocksReader reader, ColumnFamilyHandle family, KeyRange range) {
+    Cursor(RocksReader reader, String familyName, ColumnFamilyHandle family, KeyRange range) {
         this.reader = reader;
         this.isReversed = range.isReversed();
+        this.familyName = familyName;
         this.family = family;
         this.range = range;
         this.scope = reader.scope();
@@ -48,6 +50,9 @@ final class Cursor implements Spliterator<KeyValue> {
             options.setIterateUpperBound(own(new Slice(before)));
         }
         current = own(reader.iterator(family, options));
+        if (isReversed && reader.database.keyOrder(familyName) == KeyOrder.CUSTOM) {
+            forwards = own(reader.iterator(family, options));
+        }
         return current;
     }
 
@@ -73,24 +78,21 @@ final class Cursor implements Spliterator<KeyValue> {
             throw new IllegalStateException("this scan is closed: collect its rows before its query or command ends");
         }
         RocksIterator iterator = current == null ? open() : current;
-        move(iterator);
-        if (iterator.isValid()) {
-            lastKey = iterator.key();
-            return new KeyValue(lastKey.clone(), iterator.value());
-        }
-        try {
-            iterator.status(); // Without this check, corruption would look like the end of the range.
-        } catch (RocksDBException e) {
-            throw reader.database.failed(e);
-        } finally {
+        boolean isPositioned = version == reader.version();
+        version = -1; // If the move fails, the next one has to seek.
+        KeyValue row = reader.guarded(() -> move(iterator, isPositioned));
+        version = reader.version();
+        if (row == null) {
+            isExhausted = true;
             release();
+        } else {
+            lastKey = row.key().clone();
         }
-        isExhausted = true;
-        return null;
+        return row;
     }
 
-    private void move(RocksIterator iterator) {
-        if (lastKey != null && version == reader.version()) {
+    private @Nullable KeyValue move(RocksIterator iterator, boolean isPositioned) throws RocksDBException {
+        if (lastKey != null && isPositioned) {
             step(iterator);
         } else if (lastKey != null) {
             seekPast(iterator, lastKey); // A write has made the iterator's position unreliable.
@@ -99,7 +101,24 @@ final class Cursor implements Spliterator<KeyValue> {
         } else {
             iterator.seekToFirst();
         }
-        version = reader.version();
+        if (iterator.isValid()) {
+            return new KeyValue(newestSpelling(iterator.key()), iterator.value());
+        }
+        iterator.status(); // Without this check, corruption would look like the end of the range.
+        return null;
+    }
+
+    /**
+     * A custom comparator may treat several spellings as one key. Going backwards, RocksDB returns the oldest spelling
+     * that this member's compactions have left. Going forwards, it returns the newest, on which all members agree.
+     */
+    private byte[] newestSpelling(byte[] key) throws RocksDBException {
+        if (forwards == null) {
+            return key;
+        }
+        forwards.seek(key);
+        forwards.status();
+        return forwards.isValid() ? forwards.key() : key;
     }
 
     private void seekPast(RocksIterator iterator, byte[] key) {
@@ -108,7 +127,7 @@ final class Cursor implements Spliterator<KeyValue> {
         } else {
             iterator.seek(key);
         }
-        if (iterator.isValid() && Arrays.equals(iterator.key(), key)) {
+        if (iterator.isValid() && reader.database.guard().compare(familyName, iterator.key(), key) == 0) {
             step(iterator);
         }
     }
@@ -127,6 +146,7 @@ final class Cursor implements Spliterator<KeyValue> {
             natives.forEach(AbstractNativeReference::close);
             natives.clear();
             current = null;
+            forwards = null;
             reader.forget(this);
         }
     }

@@ -6,6 +6,7 @@ import dev.multipaxos.files.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,14 +24,16 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Status;
-import org.rocksdb.WriteBatchWithIndex;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** An open RocksDB database with its native options and handles. The owner must not close it while it is in use. */
 final class Database implements AutoCloseable {
     /** The column family in which {@link EntryLog} stores the library's own data. */
     static final String LIBRARY_FAMILY = "__multipaxos";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
     enum Mode {
         CREATE,
@@ -44,18 +47,30 @@ final class Database implements AutoCloseable {
     private final RocksDB db;
     private final List<ColumnFamilyHandle> handles = new ArrayList<>();
     private final Map<String, ColumnFamilyHandle> families = new TreeMap<>(); // without the library's family
+    private final Map<String, FamilyOptionsFactory.Family> settings = new HashMap<>();
     private final ColumnFamilyHandle library;
+    private final boolean needsFinalFlush;
     private volatile @Nullable StoreFailedException failure;
 
-    private Database(RocksStore store, Path path, Mode mode, DatabaseOptions options) throws RocksDBException {
+    private Database(RocksStore store, Path path, Mode mode, DatabaseOptions options)
+            throws RocksDBException, IOException {
         this.store = store;
         this.path = path;
         this.options = options;
         List<Bytes> names = familyNames();
-        List<ColumnFamilyDescriptor> descriptors = names.stream()
-                .map(name -> new ColumnFamilyDescriptor(name.toArray(), options.family(name.toUtf8())))
-                .toList();
         DBOptions general = options.general().setCreateIfMissing(mode == Mode.CREATE);
+        FamilyOptionsFactory factory = new FamilyOptionsFactory(store, options, StoredOptions.of(path));
+        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
+        for (Bytes name : names) {
+            FamilyOptionsFactory.Family family = factory.create(name.toUtf8());
+            settings.put(name.toUtf8(), family);
+            descriptors.add(new ColumnFamilyDescriptor(name.toArray(), family.options()));
+        }
+        // RocksDB's own flush at shutdown would also run after a comparator has failed.
+        this.needsFinalFlush = guard().isActive() && mode != Mode.READ_ONLY && !general.avoidFlushDuringShutdown();
+        if (guard().isActive()) {
+            general.setAvoidFlushDuringShutdown(true);
+        }
         if (mode == Mode.READ_ONLY) {
             // This mode is used to verify a checkpoint, which has as many files as the live database. Without a limit,
             // the verification would double the number of files that the process has open.
@@ -64,21 +79,31 @@ final class Database implements AutoCloseable {
         this.db = mode == Mode.READ_ONLY
                 ? RocksDB.openReadOnly(general, path.toString(), descriptors, handles)
                 : RocksDB.open(general, path.toString(), descriptors, handles);
+        guard().opened(db);
         for (int i = 0; i < names.size(); i++) {
             families.put(names.get(i).toUtf8(), handles.get(i));
         }
         this.library = Objects.requireNonNull(families.remove(LIBRARY_FAMILY));
     }
 
-    static Database open(RocksStore store, Path path, Mode mode) {
+    static Database open(RocksStore store, Path path, Mode mode) throws IOException {
         DatabaseOptions options = new DatabaseOptions(store);
+        Database database;
         try {
-            return new Database(store, path, mode, options);
+            database = new Database(store, path, mode, options);
         } catch (RocksDBException e) {
             options.close();
+            options.guard().checkHealthy(); // To RocksDB, a failed comparison can look like corruption.
             throw StoreErrors.failure(store, e);
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             options.close();
+            throw e;
+        }
+        try {
+            database.checkHealthy();
+            return database;
+        } catch (StoreFailedException e) {
+            database.close();
             throw e;
         }
     }
@@ -111,6 +136,10 @@ final class Database implements AutoCloseable {
         return options.withoutLog();
     }
 
+    ComparatorGuard guard() {
+        return options.guard();
+    }
+
     ColumnFamilyHandle libraryFamily() {
         return library;
     }
@@ -135,22 +164,20 @@ final class Database implements AutoCloseable {
         return store.families();
     }
 
-    /**
-     * Returns whether a column family has a merge operator. RocksDB's Java API has no getter for that option, so this
-     * method tries a merge in a batch that is never written.
-     */
+    /** {@return a declared column family, after checking that its comparator accepts a key} */
+    ColumnFamilyHandle family(String name, byte[] key) {
+        ColumnFamilyHandle family = family(name);
+        guard().checkKey(name, key);
+        return family;
+    }
+
+    /** {@return whether the application has set a merge operator for a column family} */
     boolean hasMergeOperator(String name) {
-        byte[] probe = {};
-        try (WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
-                ReadOptions read = new ReadOptions()) {
-            ColumnFamilyHandle family = Objects.requireNonNull(families.get(name));
-            batch.delete(family, probe);
-            batch.merge(family, probe, new byte[Long.BYTES]);
-            batch.getFromBatchAndDB(db, family, read, probe);
-            return true;
-        } catch (RocksDBException e) {
-            return StoreErrors.code(e) != Status.Code.InvalidArgument;
-        }
+        return Objects.requireNonNull(settings.get(name)).isMergeable();
+    }
+
+    KeyOrder keyOrder(String name) {
+        return Objects.requireNonNull(settings.get(name)).order();
     }
 
     /** Makes all writes durable. The flush is atomic across the column families. */
@@ -168,6 +195,7 @@ final class Database implements AutoCloseable {
         try (Checkpoint checkpoint = Checkpoint.create(db)) {
             checkpoint.createCheckpoint(target.toString());
         } catch (RocksDBException e) {
+            guard().checkHealthy();
             if (StoreErrors.isCorruption(e)) {
                 throw failed(e);
             }
@@ -183,14 +211,19 @@ final class Database implements AutoCloseable {
                 return;
             }
             for (ColumnFamilyHandle family : handles) { // verifyChecksum skips blob files, but an iterator reads them.
+                if (keyOrder(Bytes.wrap(family.getName()).toUtf8()) == KeyOrder.UNKNOWN) {
+                    continue;
+                }
                 try (RocksIterator all = db.newIterator(family, read)) {
                     all.seekToFirst();
                     while (all.isValid()) {
+                        checkHealthy();
                         all.next();
                     }
                     all.status();
                 }
             }
+            checkHealthy();
         } catch (RocksDBException e) {
             throw failed(e);
         }
@@ -200,24 +233,31 @@ final class Database implements AutoCloseable {
      * Records a failure. All later commands fail with it, even if the application has caught and ignored the exception.
      */
     StoreFailedException failed(RocksDBException cause) {
+        guard().checkHealthy(); // After a comparator has failed, RocksDB's errors are only consequences.
         StoreFailedException found = StoreErrors.failure(store, cause);
         failure = found;
         return found;
     }
 
     void checkHealthy() {
+        guard().checkHealthy();
         StoreFailedException found = failure;
         if (found != null) {
             throw new StoreFailedException(String.valueOf(found.getMessage()), found.getCause());
         }
     }
 
-    /**
-     * Closes the database. RocksDB flushes it first; if that fails, the node's journal still has the unflushed
-     * commands.
-     */
+    /** Flushes and closes the database. If the flush fails, the node's journal still has the unflushed commands. */
     @Override
     public void close() {
+        if (needsFinalFlush) {
+            try {
+                flush();
+            } catch (StoreFailedException e) {
+                LOG.warn("{} is closed without a flush: {}", path, e.getMessage());
+            }
+        }
+        guard().stopBackgroundWork();
         handles.forEach(ColumnFamilyHandle::close);
         db.close();
         options.close();

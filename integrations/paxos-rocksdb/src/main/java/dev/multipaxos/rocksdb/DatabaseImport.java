@@ -4,17 +4,9 @@ import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.files.Directories;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -28,13 +20,11 @@ import org.slf4j.LoggerFactory;
  */
 final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
-    private static final Pattern FAMILY_SECTION = Pattern.compile("\\[CFOptions \"(.*)\"]");
     private static final String WRITE_AHEAD_LOG = "[0-9]+\\.log";
 
     private final RocksStore store;
     private final Path source;
     private final Path staged;
-    private final Map<String, String> mergeOperators = new TreeMap<>(); // by family
     private Path logDirectory;
 
     private DatabaseImport(RocksStore store, Path source, Path staged) {
@@ -93,11 +83,15 @@ final class DatabaseImport {
         Directories.delete(staged);
         Directories.create(staged);
         checkClosed();
-        readOptions();
+        StoredOptions stored = StoredOptions.of(source);
+        locateLog(stored);
+        if (stored.file() == null) {
+            LOG.warn("{} has no OPTIONS file, so the import cannot check the merge operators", source);
+        }
         for (Path file : Directories.list(source)) {
             if (StoreDirectory.isImmutable(file)) {
                 Directories.linkOrCopy(file, staged.resolve(name(file)));
-            } else if (name(file).matches("CURRENT|MANIFEST-[0-9]+")) {
+            } else if (name(file).matches("CURRENT|MANIFEST-[0-9]+") || file.equals(stored.file())) {
                 copy(file);
             }
         }
@@ -111,20 +105,23 @@ final class DatabaseImport {
         RocksStore strict =
                 store.withOptions(options -> options.setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords));
         try (Database database = Database.open(strict, staged, Database.Mode.EXISTING)) {
-            checkFamilies(database);
+            checkFamilies(database, stored);
             database.verify();
             EntryLog.replace(database, 0, List.of());
         } catch (StoreFailedException e) {
-            throw refusal(
-                    "RocksDB reports: "
-                            + String.valueOf(Objects.requireNonNullElse(e.getCause(), e)
-                                            .getMessage())
-                                    .replace(staged.toString(), source.toString())
-                            + (e.getCause() instanceof RocksDBException cause && StoreErrors.isCorruption(cause)
-                                    ? ". The database is corrupt; if no file is named, check its write-ahead log (*.log in "
-                                            + logDirectory + "). Repair it, or import an intact copy"
-                                    : ". Check the free space, and that withFamilyOptions sets the same comparators and merge operators"));
+            throw refusal(explain(e).replace(staged.toString(), source.toString()));
         }
+    }
+
+    private String explain(StoreFailedException failure) {
+        if (!(failure.getCause() instanceof RocksDBException cause)) {
+            return String.valueOf(failure.getMessage());
+        }
+        return "RocksDB reports: " + cause.getMessage()
+                + (StoreErrors.isCorruption(cause)
+                        ? ". The database is corrupt; if no file is named, check its write-ahead log (*.log in "
+                                + logDirectory + "). Repair it, or import an intact copy"
+                        : ". Check the free space, and that withFamilyOptions sets the same comparators and merge operators");
     }
 
     private void copy(Path file) throws IOException {
@@ -158,30 +155,13 @@ final class DatabaseImport {
         Directories.delete(logs);
     }
 
-    /**
-     * Reads the source's merge operators and the directory of its write-ahead log. An import that ignored these
-     * settings would lose data.
-     */
-    private void readOptions() throws IOException {
-        Optional<Path> newest = Directories.list(source).stream()
-                .filter(file -> name(file).matches("OPTIONS-[0-9]{1,18}"))
-                .max(Comparator.comparingLong(file -> Long.parseLong(name(file).substring("OPTIONS-".length()))));
-        String text = newest.isEmpty() ? "" : new String(Files.readAllBytes(newest.get()), StandardCharsets.UTF_8);
-        String family = "";
-        for (String line :
-                text.lines().map(raw -> raw.strip().replaceAll("\\\\(.)", "$1")).toList()) {
-            Matcher section = FAMILY_SECTION.matcher(line);
-            String value = line.substring(line.indexOf('=') + 1);
-            if (section.matches()) {
-                family = section.group(1);
-            } else if (line.startsWith("merge_operator=") && !value.equals("nullptr")) {
-                mergeOperators.put(family, value);
-            } else if (line.startsWith("wal_dir=") && !value.isEmpty() && !hasLog(source)) {
-                logDirectory = Path.of(value);
-                if (!hasLog(logDirectory)) {
-                    throw refusal("its write-ahead log is missing from " + logDirectory + ". Copy its *.log files into "
-                            + source);
-                }
+    /** Finds the source's write-ahead log. An import that missed it would lose data. */
+    private void locateLog(StoredOptions stored) throws IOException {
+        if (!stored.logDirectory().isEmpty() && !hasLog(source)) {
+            logDirectory = Path.of(stored.logDirectory());
+            if (!hasLog(logDirectory)) {
+                throw refusal("its write-ahead log is missing from " + logDirectory + ". Copy its *.log files into "
+                        + source);
             }
         }
     }
@@ -190,14 +170,20 @@ final class DatabaseImport {
         return Directories.list(directory).stream().anyMatch(file -> name(file).matches(WRITE_AHEAD_LOG));
     }
 
-    private void checkFamilies(Database database) throws IOException {
+    private void checkFamilies(Database database, StoredOptions stored) throws IOException {
         for (String family : database.families()) {
             if (!store.families().contains(family)) {
                 throw refusal(
                         "it has the column families " + database.families() + ". Declare them all with withFamilies");
-            } else if (mergeOperators.containsKey(family) && !database.hasMergeOperator(family)) {
+            } else if (stored.mergeOperator(family) != null && !database.hasMergeOperator(family)) {
                 throw refusal("its column family \"" + family + "\" uses the merge operator "
-                        + mergeOperators.get(family) + ". Set that operator with withFamilyOptions");
+                        + stored.mergeOperator(family) + ". Set that operator with withFamilyOptions");
+            } else if (stored.hasCompactionFilter(family)) {
+                LOG.warn(
+                        "the column family \"{}\" of {} has a compaction filter, which no longer runs after the import."
+                                + " Delete expired rows in onTimer. If it was a TtlDB, each value ends with a timestamp",
+                        family,
+                        source);
             }
         }
     }

@@ -1,36 +1,32 @@
 package dev.multipaxos.rocksdb;
 
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Properties;
+import java.util.Set;
 import org.rocksdb.AbstractNativeReference;
-import org.rocksdb.BlockBasedTableConfig;
-import org.rocksdb.BloomFilter;
-import org.rocksdb.ColumnFamilyOptions;
-import org.rocksdb.CompactionStyle;
-import org.rocksdb.CompressionType;
+import org.rocksdb.Cache;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteOptions;
 
 /** Creates and owns the native options of one database: defaults, the application's settings, and required values. */
 final class DatabaseOptions implements AutoCloseable {
-    private static final int BLOOM_BITS_PER_KEY = 10;
-
     private final RocksStore store;
     private final RocksMemory.Native memory;
     private final List<AbstractNativeReference> owned = new ArrayList<>();
     private final WriteOptions withoutLog;
+    private final ComparatorGuard guard;
+    private final Set<String> generalChanges = new HashSet<>();
 
     DatabaseOptions(RocksStore store) {
         this.store = store;
         this.memory = store.memory().acquire();
         this.withoutLog = own(new WriteOptions().setDisableWAL(true));
+        this.guard = new ComparatorGuard(store);
     }
 
-    private <T extends AbstractNativeReference> T own(T option) {
+    <T extends AbstractNativeReference> T own(T option) {
         owned.add(option);
         return option;
     }
@@ -39,6 +35,11 @@ final class DatabaseOptions implements AutoCloseable {
         return withoutLog;
     }
 
+    ComparatorGuard guard() {
+        return guard;
+    }
+
+    /** Creates the options of the database. Call this before those of its column families are created. */
     DBOptions general() {
         int cores = Runtime.getRuntime().availableProcessors();
         DBOptions options = own(new DBOptions())
@@ -58,7 +59,7 @@ final class DatabaseOptions implements AutoCloseable {
                     .setMaxFileOpeningThreads(1)
                     .setTableCacheNumshardbits(1);
         }
-        store.customize(options);
+        generalChanges.addAll(changes(options, () -> store.customize(options)));
         refuseIf(
                 !options.walDir().isEmpty() || !options.dbPaths().isEmpty(),
                 "setWalDir and setDbPaths",
@@ -74,53 +75,27 @@ final class DatabaseOptions implements AutoCloseable {
                 .setWriteBufferManager(memory.writeBuffers());
     }
 
-    ColumnFamilyOptions family(String name) {
-        ColumnFamilyOptions options = own(withStableBottomLevel())
-                .setCompressionType(CompressionType.LZ4_COMPRESSION)
-                .setTableFormatConfig(new BlockBasedTableConfig()
-                        .setBlockCache(memory.cache())
-                        .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
-                        .setCacheIndexAndFilterBlocks(true)
-                        .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                        .setPinL0FilterAndIndexBlocksInCache(true));
-        if (store.isHosted()) {
-            options.setArenaBlockSize(RocksMemory.SMALL_ARENA_BYTES);
-        }
-        if (!name.equals(Database.LIBRARY_FAMILY)) {
-            store.customize(name, options);
-        }
-        refuseIf(
-                options.compactionStyle() == CompactionStyle.FIFO
-                        || options.compactionFilter() != null
-                        || options.compactionFilterFactory() != null,
-                "FIFO compaction and compaction filters",
-                "each member would drop data at a different time. Delete expired data in onTimer instead");
-        refuseIf(!options.cfPaths().isEmpty(), "setCfPaths", "a checkpoint must contain all files");
-        refuseIf(options.inplaceUpdateSupport(), "setInplaceUpdateSupport", "a view must not change");
-        if (options.tableFormatConfig() instanceof BlockBasedTableConfig table) {
-            options.setTableFormatConfig(table.setBlockCache(memory.cache()));
-        }
-        return options;
+    Set<String> generalChanges() {
+        return generalChanges;
     }
 
-    /**
-     * Returns options that keep RocksDB from rewriting the files in its bottom level. By default, whenever a RocksDB
-     * snapshot is released, RocksDB rewrites the bottom-level files whose keys still have sequence numbers. Every query
-     * reads from a RocksDB snapshot and then releases it, so the first query would rewrite an imported database on
-     * every member. The members would then have no file in common, so a transfer of the state between members could not
-     * skip any file.
-     */
-    private static ColumnFamilyOptions withStableBottomLevel() {
-        Properties option = new Properties(); // The Java API has no setter for this option.
-        option.setProperty(
-                "bottommost_file_compaction_delay",
-                String.valueOf(Duration.ofDays(3_650).toSeconds()));
-        return Objects.requireNonNull(
-                ColumnFamilyOptions.getColumnFamilyOptionsFromProps(option),
-                "this version of rocksdbjni is too old; see docs/guide/dependencies.md");
+    Cache cache() {
+        return memory.cache();
     }
 
-    private void refuseIf(boolean isSet, String option, String reason) {
+    /** Runs a function of the application, and returns the options that it has changed. */
+    Set<String> changes(Object options, Runnable customization) {
+        if (!store.isCustomized()) {
+            return Set.of();
+        }
+        Set<String> before = OptionValues.of(options);
+        customization.run();
+        Set<String> changes = OptionValues.of(options);
+        changes.removeAll(before);
+        return changes;
+    }
+
+    void refuseIf(boolean isSet, String option, String reason) {
         if (isSet) {
             throw new IllegalArgumentException(store + " does not support " + option + ", because " + reason);
         }
@@ -129,6 +104,7 @@ final class DatabaseOptions implements AutoCloseable {
     @Override
     public void close() {
         owned.forEach(AbstractNativeReference::close);
+        guard.close();
         store.memory().release();
     }
 }

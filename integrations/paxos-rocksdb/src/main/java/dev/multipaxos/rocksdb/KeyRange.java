@@ -8,11 +8,13 @@ public final class KeyRange {
     private final byte @Nullable [] from;
     private final byte @Nullable [] before;
     private final boolean isReversed;
+    private final boolean isPrefix;
 
-    private KeyRange(byte @Nullable [] from, byte @Nullable [] before, boolean isReversed) {
+    private KeyRange(byte @Nullable [] from, byte @Nullable [] before, boolean isReversed, boolean isPrefix) {
         this.from = from;
         this.before = before;
         this.isReversed = isReversed;
+        this.isPrefix = isPrefix;
     }
 
     /** {@return all keys} */
@@ -27,11 +29,13 @@ public final class KeyRange {
      * @param before the upper bound, exclusive; null for none
      */
     public static KeyRange between(byte @Nullable [] from, byte @Nullable [] before) {
-        return new KeyRange(from == null ? null : from.clone(), before == null ? null : before.clone(), false);
+        return new KeyRange(from == null ? null : from.clone(), before == null ? null : before.clone(), false, false);
     }
 
     /**
-     * {@return the keys that start with a prefix} This requires RocksDB's default, bytewise comparator.
+     * {@return the keys that start with a prefix} This requires a comparator that sorts these keys bytewise, as
+     * RocksDB's default comparator does. A scan throws an {@link IllegalArgumentException} if the comparator rejects or
+     * swaps the bounds of the range.
      *
      * @param prefix the prefix
      */
@@ -41,16 +45,16 @@ public final class KeyRange {
             length--;
         }
         if (length == 0) {
-            return between(prefix, null);
+            return new KeyRange(prefix.clone(), null, false, true);
         }
         byte[] end = Arrays.copyOf(prefix, length);
         end[length - 1]++;
-        return between(prefix, end);
+        return new KeyRange(prefix.clone(), end, false, true);
     }
 
     /** {@return a copy of this range with the scan direction reversed} */
     public KeyRange reversed() {
-        return new KeyRange(from, before, !isReversed);
+        return new KeyRange(from, before, !isReversed, isPrefix);
     }
 
     byte @Nullable [] from() {
@@ -59,6 +63,10 @@ public final class KeyRange {
 
     byte @Nullable [] before() {
         return before;
+    }
+
+    boolean isPrefix() {
+        return isPrefix;
     }
 
     boolean isReversed() {

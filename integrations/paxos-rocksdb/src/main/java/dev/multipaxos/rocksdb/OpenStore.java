@@ -49,7 +49,7 @@ final class OpenStore {
         this.transaction = new RocksTransaction(database);
     }
 
-    static OpenStore open(RocksStore store, Path path, boolean isNew) {
+    static OpenStore open(RocksStore store, Path path, boolean isNew) throws IOException {
         Database database = Database.open(store, path, isNew ? Database.Mode.CREATE : Database.Mode.EXISTING);
         try {
             return new OpenStore(database, store.memory());

@@ -25,7 +25,7 @@ public final class RocksRangeStore implements RangeStore {
      * @return the store
      */
     public static RocksRangeStore at(Path directory) {
-        return of(RocksStore.at(directory));
+        return new RocksRangeStore(RocksStore.at(directory));
     }
 
     /**

@@ -16,7 +16,8 @@ import org.rocksdb.RocksIterator;
  * Reads the state of a {@link RocksStateMachine}. A reader is either a {@link RocksView} or a {@link RocksTransaction}.
  * Native objects are never exposed to the application. Using a reader or stream after its command or query has ended
  * therefore cannot crash the process. Such a call throws an {@link IllegalStateException}. A column family that
- * {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}.
+ * {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}, and so does a key or
+ * bound that makes the family's comparator throw.
  */
 public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     /** The column family that is used by the methods without a {@code family} parameter. */
@@ -51,11 +52,8 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
      */
     public final synchronized byte @Nullable [] get(String family, byte[] key) {
         checkOpen();
-        try {
-            return read(database.family(family), Objects.requireNonNull(key, "key"));
-        } catch (RocksDBException e) {
-            throw database.failed(e);
-        }
+        ColumnFamilyHandle handle = database.family(family, Objects.requireNonNull(key, "key"));
+        return guarded(() -> read(handle, key));
     }
 
     /**
@@ -77,10 +75,41 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
      */
     public final synchronized Stream<KeyValue> scan(String family, KeyRange range) {
         checkOpen();
-        Cursor cursor = new Cursor(this, database.family(family), Objects.requireNonNull(range, "range"));
-
+        ColumnFamilyHandle handle = database.family(family);
+        checkBounds(family, Objects.requireNonNull(range, "range"));
+        Cursor cursor = new Cursor(this, family, handle, range);
         return StreamSupport.stream(cursor, false).onClose(cursor::release);
     }
+
+    private void checkBounds(String family, KeyRange range) {
+        byte[] from = range.from();
+        byte[] before = range.before();
+        ComparatorGuard guard = database.guard();
+        guard.checkKey(family, from);
+        guard.checkKey(family, before);
+        if (range.isPrefix()
+                && (database.keyOrder(family) == KeyOrder.REVERSE_BYTEWISE
+                        || (from != null
+                                && before != null
+                                && guarded(() -> guard.compare(family, from, before)) >= 0))) {
+            throw new IllegalArgumentException("KeyRange.prefix cannot find the keys in the column family \"" + family
+                    + "\", because its comparator does not sort them bytewise: use KeyRange.between");
+        }
+    }
+
+    /** Runs a native read, and throws instead of returning a result that a failed comparison may have affected. */
+    final <T extends @Nullable Object> T guarded(ComparatorGuard.Read<T> read) {
+        try {
+            T result = isChangingState() ? read.run() : database.guard().query(read);
+            database.checkHealthy();
+            return result;
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    /** {@return whether the results of reads can influence the replicated state} */
+    abstract boolean isChangingState();
 
     abstract byte @Nullable [] read(ColumnFamilyHandle family, byte[] key) throws RocksDBException;
 

@@ -9,6 +9,7 @@ import dev.multipaxos.bytes.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -99,13 +100,13 @@ public final class RocksRequestTable<R> {
             StateMachine.Context at, RocksTransaction transaction, RequestId id, Supplier<byte[]> firstAttempt) {
         long nowMillis = at.logTime().toEpochMilli();
         ByteBuffer times =
-                ByteBuffer.wrap(Objects.requireNonNullElse(transaction.get(PREFIX), new byte[2 * Long.BYTES]));
+                ByteBuffer.wrap(Objects.requireNonNullElse(read(transaction, PREFIX), new byte[2 * Long.BYTES]));
         long expiredBefore = Math.max(times.getLong(), nowMillis - retentionMillis);
         if (id.createdMillis() < expiredBefore) {
             return new Outcome<>(State.EXPIRED, null);
         }
         byte[] key = key(id.createdMillis(), id.unique());
-        byte[] row = transaction.get(key);
+        byte[] row = read(transaction, key);
         if (row == null) {
             if (id.createdMillis() - nowMillis > retentionMillis) {
                 return new Outcome<>(State.CLOCK_AHEAD, null);
@@ -120,16 +121,35 @@ public final class RocksRequestTable<R> {
                 row[0] == RESULT ? results.decode(Bytes.wrap(row, 1, row.length - 1)) : null);
     }
 
+    /** Reads a row, and fails if a custom comparator has confused its key with another. */
+    private static byte @Nullable [] read(RocksTransaction transaction, byte[] key) {
+        byte[] value = transaction.get(key);
+        if (value != null && transaction.database.keyOrder(RocksReader.DEFAULT_FAMILY) == KeyOrder.CUSTOM) {
+            try (Stream<KeyValue> rows = transaction.scan(KeyRange.between(key, null))) {
+                if (rows.limit(1).noneMatch(row -> Arrays.equals(row.key(), key))) {
+                    throw new IllegalStateException("RocksRequestTable cannot tell its keys apart with the comparator"
+                            + " of the column family \"default\". Use that comparator only in other column families");
+                }
+            }
+        }
+        return value;
+    }
+
     /**
      * Deletes a few expired rows. To avoid visiting tombstones, the scan starts after the rows that are already
      * deleted.
      */
     private static void deleteExpired(RocksTransaction transaction, long deletedBefore, long expiredBefore) {
         UUID lowest = new UUID(0, 0);
+        byte[] from = key(deletedBefore, lowest);
+        byte[] before = key(expiredBefore, lowest);
         List<byte[]> keys;
-        try (Stream<KeyValue> rows =
-                transaction.scan(KeyRange.between(key(deletedBefore, lowest), key(expiredBefore, lowest)))) {
-            keys = rows.limit(DELETIONS_MAX).map(KeyValue::key).toList();
+        try (Stream<KeyValue> rows = transaction.scan(KeyRange.between(from, before))) {
+            keys = rows.limit(DELETIONS_MAX)
+                    .map(KeyValue::key)
+                    // A custom comparator may sort other rows between the bounds.
+                    .filter(key -> Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, before) < 0)
+                    .toList();
         }
         keys.forEach(transaction::delete);
         long resumeAt = keys.size() < DELETIONS_MAX

@@ -15,8 +15,17 @@ import org.rocksdb.DBOptions;
 
 /** The location and settings of the database of a {@link RocksStateMachine}. Immutable. */
 public final class RocksStore {
+    private static final Consumer<DBOptions> NO_OPTIONS = options -> {};
+    private static final BiConsumer<String, ColumnFamilyOptions> NO_FAMILY_OPTIONS = (name, options) -> {};
+
+    private enum Use {
+        NODE,
+        GROUP,
+        SCRATCH
+    }
+
     private final Path directory;
-    private final boolean isHosted;
+    private final Use use;
     private final Set<String> families;
     private final Consumer<DBOptions> options;
     private final BiConsumer<String, ColumnFamilyOptions> familyOptions;
@@ -25,14 +34,14 @@ public final class RocksStore {
 
     private RocksStore(
             Path directory,
-            boolean isHosted,
+            Use use,
             Set<String> families,
             Consumer<DBOptions> options,
             BiConsumer<String, ColumnFamilyOptions> familyOptions,
             RocksMemory memory,
             @Nullable Path source) {
         this.directory = directory;
-        this.isHosted = isHosted;
+        this.use = use;
         this.families = families;
         this.options = options;
         this.familyOptions = familyOptions;
@@ -48,10 +57,10 @@ public final class RocksStore {
     public static RocksStore at(Path directory) {
         return new RocksStore(
                 directory.toAbsolutePath(),
-                false,
+                Use.NODE,
                 Set.of(RocksReader.DEFAULT_FAMILY),
-                options -> {},
-                (name, options) -> {},
+                NO_OPTIONS,
+                NO_FAMILY_OPTIONS,
                 RocksMemory.DEFAULT,
                 null);
     }
@@ -68,28 +77,30 @@ public final class RocksStore {
             throw new IllegalArgumentException(
                     "the name of a column family must not be empty or " + Database.LIBRARY_FAMILY);
         }
-        return new RocksStore(directory, isHosted, all, options, familyOptions, memory, source);
+        return new RocksStore(directory, use, all, options, familyOptions, memory, source);
     }
 
     /**
      * {@return a store with further database options} The node fails to start if an option could make the replicas
-     * diverge.
+     * diverge, or if an operation that the library needs fails with these options on a scratch database.
      *
      * @param change a function that modifies the default options. It runs on any thread, each time a database or a
      *     checkpoint is opened
      */
     public RocksStore withOptions(Consumer<DBOptions> change) {
-        return new RocksStore(directory, isHosted, families, options.andThen(change), familyOptions, memory, source);
+        return new RocksStore(directory, use, families, options.andThen(change), familyOptions, memory, source);
     }
 
     /**
      * {@return a store with further options for column families} Comparators and merge operators must be the same on
-     * all members. The block cache is always that of the {@linkplain #withMemory memory budget}.
+     * all members, and the store does not open if they differ from those with which it was written. A family with a
+     * custom comparator has no Bloom filter. The block cache is always that of the {@linkplain #withMemory memory
+     * budget}.
      *
-     * @param change receives the name and the default options of each family, as for {@link #withOptions}
+     * @param change receives the name and the default options of each declared family, as for {@link #withOptions}
      */
     public RocksStore withFamilyOptions(BiConsumer<String, ColumnFamilyOptions> change) {
-        return new RocksStore(directory, isHosted, families, options, familyOptions.andThen(change), memory, source);
+        return new RocksStore(directory, use, families, options, familyOptions.andThen(change), memory, source);
     }
 
     /**
@@ -98,7 +109,7 @@ public final class RocksStore {
      * @param budget the budget, which several stores may share
      */
     public RocksStore withMemory(RocksMemory budget) {
-        return new RocksStore(directory, isHosted, families, options, familyOptions, budget, source);
+        return new RocksStore(directory, use, families, options, familyOptions, budget, source);
     }
 
     /**
@@ -109,7 +120,7 @@ public final class RocksStore {
      * @param existing a closed RocksDB database, or the directory of a store whose cluster is lost
      */
     public RocksStore importFrom(Path existing) {
-        return new RocksStore(directory, isHosted, families, options, familyOptions, memory, existing.toAbsolutePath());
+        return new RocksStore(directory, use, families, options, familyOptions, memory, existing.toAbsolutePath());
     }
 
     /**
@@ -132,7 +143,7 @@ public final class RocksStore {
         return new GroupStores<>(
                 directory,
                 (group, path) -> machine.apply(
-                        group, new RocksStore(path, true, families, options, familyOptions, memory, null)));
+                        group, new RocksStore(path, Use.GROUP, families, options, familyOptions, memory, null)));
     }
 
     /** {@return the store's directory} */
@@ -141,7 +152,28 @@ public final class RocksStore {
     }
 
     boolean isHosted() {
-        return isHosted;
+        return use == Use.GROUP;
+    }
+
+    boolean isScratch() {
+        return use == Use.SCRATCH;
+    }
+
+    /** {@return whether the application may have changed an option} */
+    boolean isCustomized() {
+        return !options.equals(NO_OPTIONS) || !familyOptions.equals(NO_FAMILY_OPTIONS);
+    }
+
+    /** {@return the settings for an {@link OptionsTrial}, which has only the default family} */
+    RocksStore scratch(BiConsumer<String, ColumnFamilyOptions> ofFamily) {
+        return new RocksStore(
+                directory.resolve("scratch"),
+                Use.SCRATCH,
+                Set.of(RocksReader.DEFAULT_FAMILY),
+                options,
+                ofFamily,
+                memory,
+                null);
     }
 
     Set<String> families() {

@@ -1,7 +1,5 @@
 package dev.multipaxos.rocksdb;
 
-import java.util.HashSet;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -18,7 +16,6 @@ public final class RocksTransaction extends RocksReader {
     private static final int ROW_OVERHEAD_BYTES = 32;
 
     private final ReadOptions options = new ReadOptions();
-    private final Set<String> mergeable = new HashSet<>();
     private WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
     private @Nullable Thread writer; // the thread that applies a command; null between commands
     private boolean hasSavePoint; // whether the current command has written
@@ -51,7 +48,7 @@ public final class RocksTransaction extends RocksReader {
      */
     public synchronized void put(String family, byte[] key, byte[] value) {
         try {
-            batch.put(beforeWrite(family, key.length + value.length), key, value);
+            batch.put(beforeWrite(family, key, value.length), key, value);
         } catch (RocksDBException e) {
             throw database.failed(e);
         }
@@ -74,7 +71,7 @@ public final class RocksTransaction extends RocksReader {
      */
     public synchronized void delete(String family, byte[] key) {
         try {
-            batch.delete(beforeWrite(family, key.length), key);
+            batch.delete(beforeWrite(family, key, 0), key);
         } catch (RocksDBException e) {
             throw database.failed(e);
         }
@@ -99,12 +96,11 @@ public final class RocksTransaction extends RocksReader {
      * @param operand the operand
      */
     public synchronized void merge(String family, byte[] key, byte[] operand) {
-        ColumnFamilyHandle handle = beforeWrite(family, key.length + operand.length);
-        if (!mergeable.contains(family) && !database.hasMergeOperator(family)) {
+        ColumnFamilyHandle handle = beforeWrite(family, key, operand.length);
+        if (!database.hasMergeOperator(family)) {
             throw new IllegalArgumentException("the column family \"" + family
                     + "\" has no merge operator: set one with RocksStore.withFamilyOptions");
         }
-        mergeable.add(family);
         try {
             batch.merge(handle, key, operand);
         } catch (RocksDBException e) {
@@ -129,15 +125,16 @@ public final class RocksTransaction extends RocksReader {
         }
     }
 
-    private ColumnFamilyHandle beforeWrite(String family, int size) {
+    private ColumnFamilyHandle beforeWrite(String family, byte[] key, int valueBytes) {
         checkWritable();
+        ColumnFamilyHandle handle = database.family(family, key);
         if (!hasSavePoint) {
             hasSavePoint = true;
             batch.setSavePoint();
         }
         version++;
-        bytes += size + ROW_OVERHEAD_BYTES;
-        return database.family(family);
+        bytes += key.length + valueBytes + ROW_OVERHEAD_BYTES;
+        return handle;
     }
 
     private void checkWritable() {
@@ -176,6 +173,7 @@ public final class RocksTransaction extends RocksReader {
         } catch (RocksDBException e) {
             throw database.failed(e);
         }
+        database.checkHealthy(); // A comparison may have failed during the write.
         // Replace the batch instead of clearing it. A cleared batch keeps all the memory that it has ever allocated,
         // and a host may have thousands of batches.
         batch.close();
@@ -193,6 +191,11 @@ public final class RocksTransaction extends RocksReader {
     @Override
     RocksIterator iterator(ColumnFamilyHandle family, ReadOptions bounds) {
         return batch.newIteratorWithBase(family, database.db().newIterator(family, bounds), bounds);
+    }
+
+    @Override
+    boolean isChangingState() {
+        return writer != null;
     }
 
     @Override

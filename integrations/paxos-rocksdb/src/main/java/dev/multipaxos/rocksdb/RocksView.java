@@ -35,6 +35,11 @@ public final class RocksView extends RocksReader implements AutoCloseable {
     }
 
     @Override
+    boolean isChangingState() {
+        return false;
+    }
+
+    @Override
     long version() {
         return 0;
     }

@@ -19,30 +19,43 @@ final class SampledDigest {
     private static final int ROWS = 256;
     private static final int BYTES = 256 << 10;
     private static final int HALVINGS_MAX = 32;
+    private static final int DOUBLINGS_MAX = 4;
 
     private SampledDigest() {}
 
     static long of(RocksReader state, long seed) {
         CRC32C checksum = new CRC32C();
         for (String family : state.database.declaredFamilies()) {
-            byte[] start = randomKey(state, family, new Random(seed * 0x9e3779b97f4a7c15L));
+            Random random = new Random(seed * 0x9e3779b97f4a7c15L);
+            byte[] lowest = first(state, family, KeyRange.all());
             // Skip an empty family. The digest is then the same on a member that has not declared the family yet.
-            if (start != null) {
-                update(checksum, family.getBytes(StandardCharsets.UTF_8));
-                hash(state, family, start, checksum);
+            if (lowest == null) {
+                continue;
+            }
+            update(checksum, family.getBytes(StandardCharsets.UTF_8));
+            if (state.database.keyOrder(family) == KeyOrder.CUSTOM) {
+                // A custom comparator must see only the application's keys, so the sample can start only at an end. To
+                // reach further rows, the length of the sample is doubled a random number of times.
+                KeyRange end =
+                        random.nextBoolean() ? KeyRange.all() : KeyRange.all().reversed();
+                int scale = 1 << Math.min(DOUBLINGS_MAX, Integer.numberOfLeadingZeros(random.nextInt()));
+                hash(state, family, List.of(end), scale, checksum);
+            } else {
+                byte[] start = randomKey(state, family, lowest, random);
+                // The sample wraps around, so a small family is covered completely.
+                hash(state, family, List.of(KeyRange.between(start, null), KeyRange.between(null, start)), 1, checksum);
             }
         }
         return checksum.getValue();
     }
 
-    private static void hash(RocksReader state, String family, byte[] start, CRC32C checksum) {
+    private static void hash(RocksReader state, String family, List<KeyRange> ranges, int scale, CRC32C checksum) {
         int rows = 0;
         long bytes = 0;
-        // The sample wraps around, so a small family is covered completely.
-        for (KeyRange range : List.of(KeyRange.between(start, null), KeyRange.between(null, start))) {
+        for (KeyRange range : ranges) {
             try (Stream<KeyValue> scan = state.scan(family, range)) {
                 for (Iterator<KeyValue> each = scan.iterator();
-                        rows < ROWS && bytes < BYTES && each.hasNext();
+                        rows < ROWS * scale && bytes < (long) BYTES * scale && each.hasNext();
                         rows++) {
                     KeyValue row = each.next();
                     update(checksum, row.key());
@@ -62,10 +75,10 @@ final class SampledDigest {
      * Picks an existing key by repeatedly halving the range of keys, and keeping a random half. Seeking to random bytes
      * would not work: if the keys share a prefix, such a seek would almost never land among them.
      */
-    private static byte @Nullable [] randomKey(RocksReader state, String family, Random random) {
-        byte[] low = first(state, family, KeyRange.all());
+    private static byte[] randomKey(RocksReader state, String family, byte[] lowest, Random random) {
+        byte[] low = lowest;
         byte[] high = first(state, family, KeyRange.all().reversed());
-        for (int i = 0; i < HALVINGS_MAX && low != null && high != null && !Arrays.equals(low, high); i++) {
+        for (int i = 0; i < HALVINGS_MAX && high != null && !Arrays.equals(low, high); i++) {
             byte[] middle = Arrays.compareUnsigned(low, high) < 0 ? middle(low, high) : middle(high, low);
             if (random.nextBoolean()) {
                 low = Objects.requireNonNullElse(first(state, family, KeyRange.between(middle, null)), low);
@@ -76,10 +89,7 @@ final class SampledDigest {
         return low;
     }
 
-    /**
-     * {@return a key above {@code lower} and not above {@code upper}} The key has the same length as {@code upper},
-     * because some comparators require that.
-     */
+    /** {@return a key above {@code lower} and not above {@code upper}} */
     private static byte[] middle(byte[] lower, byte[] upper) {
         int at = Arrays.mismatch(lower, upper);
         byte[] middle = upper.clone();

@@ -32,6 +32,24 @@ final class StoreErrors {
                                 .anyMatch(text::contains));
     }
 
+    /** {@return whether the cause is the disk or a limit of the process, and not the data or the options} */
+    static boolean isLackOfResources(RocksDBException error) {
+        String text = String.valueOf(error.getMessage());
+        return isDiskFull(text)
+                || isNotWritable(text)
+                || isLocked(error)
+                || text.contains("Too many open files")
+                || text.contains("Input/output error");
+    }
+
+    private static boolean isDiskFull(String text) {
+        return text.contains("No space left") || text.contains("quota exceeded") || text.contains("Max allowed space");
+    }
+
+    private static boolean isNotWritable(String text) {
+        return text.contains("Permission denied") || text.contains("Read-only file system");
+    }
+
     static boolean isLocked(RocksDBException error) {
         String text = String.valueOf(error.getMessage());
         return text.contains("While lock file")
@@ -46,11 +64,11 @@ final class StoreErrors {
                 "move that directory away, keep the data directory of the node or host, and restart this member: it fetches the state from the others. If it is the only member, restore a backup";
         // Check the message before the error code. While it opens a database, RocksDB reports some of these errors as
         // corruption.
-        if (text.contains("No space left") || text.contains("quota exceeded") || text.contains("Max allowed space")) {
+        if (isDiskFull(text)) {
             return "cannot write, because its disk is full. Free space or enlarge the volume, and restart this member. Do not delete files of the store. The journal has all unflushed commands";
         } else if (text.contains("Too many open files")) {
             return "has run out of file descriptors. Raise the limit (ulimit -n), and restart this member";
-        } else if (text.contains("Permission denied") || text.contains("Read-only file system")) {
+        } else if (isNotWritable(text)) {
             return "is not writable. Correct the owner and permissions of its files, or its mount, and restart this member";
         } else if (isLocked(error)) {
             return "is in use by another process or node. Stop that one, or give each member its own directory";
