@@ -37,7 +37,8 @@ final class ComparatorGuard implements AutoCloseable {
     /** Is set while a thread runs a query, and receives the failure of that query. */
     private static final ThreadLocal<@Nullable AtomicReference<@Nullable Failure>> QUERY = new ThreadLocal<>();
 
-    interface Read<T extends @Nullable Object> {
+    interface Read<T> {
+        @Nullable
         T run() throws RocksDBException;
     }
 
@@ -167,7 +168,7 @@ final class ComparatorGuard implements AutoCloseable {
      * Runs a read that cannot influence the state. If a comparison fails, only this read fails. Otherwise a client
      * could stop one member after another by retrying its query.
      */
-    <T extends @Nullable Object> T query(Read<T> read) throws RocksDBException {
+    <T> @Nullable T query(Read<T> read) throws RocksDBException {
         if (!isActive()) {
             return read.run();
         }

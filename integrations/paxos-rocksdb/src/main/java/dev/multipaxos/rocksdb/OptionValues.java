@@ -49,7 +49,7 @@ final class OptionValues {
     static Set<String> of(Object options) {
         Set<String> values = new TreeSet<>();
         List<Method> getters = GETTERS.get(options.getClass());
-        for (Method getter : getters) {
+        for (Method getter : List.copyOf(getters)) {
             Object value;
             try {
                 value = getter.invoke(options);

@@ -117,7 +117,7 @@ final class OptionsTrial {
         }
         operation = "read from a snapshot";
         readView(database);
-        operation = "delete a range of keys";
+        operation = "delete a range of keys and flush";
         EntryLog.replace(database, 1, List.of());
         operation = "read from a file";
         readView(database);

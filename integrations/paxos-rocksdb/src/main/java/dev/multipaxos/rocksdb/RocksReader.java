@@ -88,17 +88,20 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
         guard.checkKey(family, from);
         guard.checkKey(family, before);
         if (range.isPrefix()
-                && (database.keyOrder(family) == KeyOrder.REVERSE_BYTEWISE
-                        || (from != null
-                                && before != null
-                                && guarded(() -> guard.compare(family, from, before)) >= 0))) {
+                && (database.keyOrder(family) == KeyOrder.REVERSE_BYTEWISE || areSwapped(family, from, before))) {
             throw new IllegalArgumentException("KeyRange.prefix cannot find the keys in the column family \"" + family
                     + "\", because its comparator does not sort them bytewise: use KeyRange.between");
         }
     }
 
+    private boolean areSwapped(String family, byte @Nullable [] from, byte @Nullable [] before) {
+        return from != null
+                && before != null
+                && Objects.requireNonNull(guarded(() -> database.guard().compare(family, from, before))) >= 0;
+    }
+
     /** Runs a native read, and throws instead of returning a result that a failed comparison may have affected. */
-    final <T extends @Nullable Object> T guarded(ComparatorGuard.Read<T> read) {
+    final <T> @Nullable T guarded(ComparatorGuard.Read<T> read) {
         try {
             T result = isChangingState() ? read.run() : database.guard().query(read);
             database.checkHealthy();

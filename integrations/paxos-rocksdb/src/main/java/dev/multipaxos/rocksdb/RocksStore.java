@@ -15,7 +15,10 @@ import org.rocksdb.DBOptions;
 
 /** The location and settings of the database of a {@link RocksStateMachine}. Immutable. */
 public final class RocksStore {
+    @SuppressWarnings("UnnecessaryLambda") // isCustomized compares these two functions by identity.
     private static final Consumer<DBOptions> NO_OPTIONS = options -> {};
+
+    @SuppressWarnings("UnnecessaryLambda")
     private static final BiConsumer<String, ColumnFamilyOptions> NO_FAMILY_OPTIONS = (name, options) -> {};
 
     private enum Use {

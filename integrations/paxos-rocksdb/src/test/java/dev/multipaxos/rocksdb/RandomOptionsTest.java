@@ -45,7 +45,8 @@ class RandomOptionsTest {
     private final List<Table> replicas = new ArrayList<>();
 
     static IntStream seeds() {
-        return IntStream.range(0, Integer.getInteger("options.seeds", Boolean.getBoolean("test.quick") ? 3 : 42));
+        return IntStream.range(
+                0, Integer.getInteger("options.seeds", Boolean.getBoolean("test.quick") ? 3 : 3 * Tuning.RISKY.size()));
     }
 
     @AfterEach
@@ -58,8 +59,9 @@ class RandomOptionsTest {
     @MethodSource("seeds")
     void options_are_refused_by_name_or_keep_the_replicas_equal_to_a_model(int seed) throws Exception {
         random = new SplittableRandom(seed);
-        families.add(new FamilyModel("default", pick(List.of(Order.values())), random));
-        families.add(new FamilyModel("later: #2", Order.values()[seed % Order.values().length], random));
+        List<Order> orders = List.of(Order.values());
+        families.add(new FamilyModel("default", pick(orders), random));
+        families.add(new FamilyModel("later: #2", orders.get(seed % orders.size()), random));
         tunings.add(pick(Tuning.HARMLESS));
         tunings.add(pick(Tuning.HARMLESS));
         try {

@@ -58,6 +58,9 @@ record Tuning(String setter, Consumer<DBOptions> general, Consumer<ColumnFamilyO
             ofDatabase("setEnv", options -> options.setEnv(new RocksMemEnv(Env.getDefault()))),
             ofFamily("setCompressionType", options -> options.setCompressionType(CompressionType.XPRESS_COMPRESSION)),
             ofFamily("setTableFormatConfig", options -> options.setTableFormatConfig(new PlainTableConfig())),
+            ofFamily(
+                    "setTableFormatConfig",
+                    options -> options.useCappedPrefixExtractor(1).setTableFormatConfig(new PlainTableConfig())),
             ofFamily("setMemTableConfig", options -> options.setMemTableConfig(new VectorMemTableConfig())),
             new Tuning(
                     "setMemTableConfig",
