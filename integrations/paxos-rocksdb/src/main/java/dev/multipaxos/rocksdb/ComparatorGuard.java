@@ -17,6 +17,8 @@ import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.ComparatorOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Calls the Java comparators of one database, and keeps their exceptions away from RocksDB. RocksDB would take an
@@ -24,6 +26,8 @@ import org.rocksdb.RocksDBException;
  * docs/decisions/0077-rocksdb-options-are-tried-and-guarded.md} explains the design. Thread-safe after {@link #opened}.
  */
 final class ComparatorGuard implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ComparatorGuard.class);
+
     /**
      * How long a failed comparison waits for the background work to be cancelled. Cancelling needs RocksDB's mutex,
      * which the waiting thread holds if it is selecting files instead of writing rows.
@@ -94,6 +98,11 @@ final class ComparatorGuard implements AutoCloseable {
             return order.compare(one, other);
         } catch (Throwable thrown) {
             failed(new Failure(family, thrown));
+        }
+        // The result is discarded, but RocksDB needs a consistent order to get to the end of its operation.
+        try {
+            return order.compare(one, other);
+        } catch (Throwable again) {
             return one.compareTo(other);
         }
     }
@@ -206,6 +215,7 @@ final class ComparatorGuard implements AutoCloseable {
             Thread canceller = new Thread(this::cancelOnceOpen, "paxos-rocksdb-cancel");
             canceller.setDaemon(true);
             canceller.start();
+            LOG.error("{} stops, because {}", store, found.text(), found.cause());
         }
         if (database.isDone() || !Thread.currentThread().equals(opener)) {
             cancelled.join();

@@ -19,7 +19,8 @@ final class SampledDigest {
     private static final int ROWS = 256;
     private static final int BYTES = 256 << 10;
     private static final int HALVINGS_MAX = 32;
-    private static final int DOUBLINGS_MAX = 4;
+    private static final int FORWARD_DOUBLINGS_MAX = 4;
+    private static final int BACKWARD_DOUBLINGS_MAX = 1; // A backward scan needs many comparisons for each row.
 
     private SampledDigest() {}
 
@@ -36,10 +37,12 @@ final class SampledDigest {
             if (state.database.keyOrder(family) == KeyOrder.CUSTOM) {
                 // A custom comparator must see only the application's keys, so the sample can start only at an end. To
                 // reach further rows, the length of the sample is doubled a random number of times.
-                KeyRange end =
-                        random.nextBoolean() ? KeyRange.all() : KeyRange.all().reversed();
-                int scale = 1 << Math.min(DOUBLINGS_MAX, Integer.numberOfLeadingZeros(random.nextInt()));
-                hash(state, family, List.of(end), scale, checksum);
+                boolean isForwards = random.nextBoolean();
+                int doublings = Math.min(
+                        isForwards ? FORWARD_DOUBLINGS_MAX : BACKWARD_DOUBLINGS_MAX,
+                        Integer.numberOfLeadingZeros(random.nextInt()));
+                KeyRange end = isForwards ? KeyRange.all() : KeyRange.all().reversed();
+                hash(state, family, List.of(end), 1 << doublings, checksum);
             } else {
                 byte[] start = randomKey(state, family, lowest, random);
                 // The sample wraps around, so a small family is covered completely.
