@@ -22,6 +22,7 @@ class AutomaticMembershipSimulationTest {
     private static final long FIRST = Long.getLong("membership.first", 1);
     private static final int SEEDS = Integer.getInteger("membership.seeds", Boolean.getBoolean("test.quick") ? 1 : 12);
     private static final int EPISODES = 3;
+    private static final List<Mistake> MISTAKES = List.of(Mistake.values());
 
     private enum Mistake {
         WIPE,
@@ -78,7 +79,7 @@ class AutomaticMembershipSimulationTest {
         AutomaticProcess run() {
             for (int left = 2 + random.nextInt(5); left > 0; left--) {
                 pause();
-                Mistake mistake = Mistake.values()[random.nextInt(Mistake.values().length)];
+                Mistake mistake = MISTAKES.get(random.nextInt(MISTAKES.size()));
                 cluster.note(mistake.toString());
                 make(mistake);
             }
