@@ -23,6 +23,19 @@ public interface Codec<T> {
     Bytes encode(T value);
 
     /**
+     * Encodes a command or a query, and refuses it if {@link #decode} would return a different value. Results are
+     * encoded with {@link #encode} instead, because a command that has been executed can no longer be refused. A codec
+     * that wraps another codec must forward this method.
+     *
+     * @param value the command or query
+     * @return the encoded bytes; by default the result of {@link #encode}
+     * @throws PaxosException.NotExecuted if the value cannot be represented. The call then fails with this exception
+     */
+    default Bytes encodeExactly(T value) {
+        return encode(value);
+    }
+
+    /**
      * Encodes a null result, which {@link StateMachine#apply} and {@link StateMachine#query} may return. A codec whose
      * {@link #encode} accepts null does not need to override this method.
      *
@@ -43,6 +56,22 @@ public interface Codec<T> {
      * @return the value
      */
     T decode(Bytes bytes);
+
+    /**
+     * Decodes a command that is about to enter the log, and refuses it if it needs a later {@linkplain
+     * PaxosNode.Builder#version version of the application} than the given one. This keeps a new command away from the
+     * members that have not been upgraded. A command that is accepted at one version must be accepted at all later
+     * versions. A codec that wraps another codec must forward this method.
+     *
+     * @param bytes the encoded command
+     * @param version a version of the application, usually the cluster version
+     * @return the command; by default the result of {@link #decode}
+     * @throws PaxosException.NotExecuted if the command needs a later version. The message should name the part of the
+     *     command that is new
+     */
+    default T decodeAtVersion(Bytes bytes, int version) {
+        return decode(bytes);
+    }
 
     /**
      * Declares that {@link #decode} is cheap enough for the event loop, the thread that runs the protocol. A member

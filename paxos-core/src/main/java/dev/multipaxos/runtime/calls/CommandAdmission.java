@@ -34,6 +34,7 @@ public final class CommandAdmission<C> {
 
     private final @Nullable AdmittingStateMachine<C, ?> machine;
     private final Codec<C> codec;
+    private final Execution<?, ?> execution;
     private final int node;
     private final boolean isHosted;
     private final IntSupplier valueBytesMax;
@@ -43,6 +44,7 @@ public final class CommandAdmission<C> {
         StateMachine<C, ?> outermost = settings.stateMachine();
         this.machine = outermost instanceof AdmittingStateMachine<C, ?> admitting ? admitting : null;
         this.codec = settings.commands();
+        this.execution = execution;
         this.node = settings.node();
         this.isHosted = isHosted;
         this.valueBytesMax = valueBytesMax;
@@ -86,7 +88,7 @@ public final class CommandAdmission<C> {
             InterruptFlag.clear();
             C admitted = Objects.requireNonNull(machine).admit(sender, command);
             InterruptFlag.clear();
-            Bytes encoded = codec.encode(Objects.requireNonNull(admitted, "admit returned null"));
+            Bytes encoded = codec.encodeExactly(Objects.requireNonNull(admitted, "admit returned null"));
             return encoded.equals(payload) ? new Decision(payload, null) : new Decision(encoded, problem(encoded));
         } catch (PaxosException.NotExecuted refusal) {
             return new Decision(payload, String.valueOf(refusal.getMessage()));
@@ -101,7 +103,7 @@ public final class CommandAdmission<C> {
         int limit = valueBytesMax.getAsInt();
         return rewritten.length() > limit
                 ? "admit returned " + rewritten.length() + " bytes, but the limit is " + limit + " (Limits.valueBytes)"
-                : Execution.problem(codec, node, rewritten);
+                : execution.problem(node, rewritten);
     }
 
     private final class Validator implements BatchSplitter.CommandValidator {

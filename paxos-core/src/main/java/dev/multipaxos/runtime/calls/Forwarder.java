@@ -142,7 +142,9 @@ public final class Forwarder {
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
             case APPLY ->
-                command.session() == MetadataUpdate.SESSION ? null : execution.problem(node, command.payload());
+                command.session() == MetadataUpdate.SESSION
+                        ? null
+                        : execution.problemOfForwarded(node, command.payload());
             case RAISE -> ONLY_A_LEADER;
             case OPEN, KEEP_ALIVE, CLOSE -> null;
         };

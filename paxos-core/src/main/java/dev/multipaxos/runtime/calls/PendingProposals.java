@@ -175,6 +175,7 @@ public final class PendingProposals {
     private void number() {
         while (session.hasCapacity() && !unnumbered.isEmpty()) {
             ProposeCall<?> call = unnumbered.remove();
+            call.checkVersion(); // The session is open, so this node has caught up with the log since it started.
             if (!call.isOver()) {
                 call.numbered(session.id(), session.next());
                 session.add(call);

@@ -40,6 +40,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private final @Nullable Bookmark bookmark;
     // Identifies the only leader term in which the command may be submitted; 0 for any term.
     private long term;
+    // Null unless the command needs a later version than the cluster had when the command was proposed.
+    private @Nullable VersionRequirement versionRequirement;
     private long session;
     private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
@@ -85,6 +87,18 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     /** Restricts the command to one term. This method must be invoked before other threads can see this call. */
     public void restrictToTerm(long token) {
         term = token;
+    }
+
+    /** Makes the call depend on the cluster version. Must be invoked before other threads can see this call. */
+    public void require(@Nullable VersionRequirement requirement) {
+        versionRequirement = requirement;
+    }
+
+    /** Fails the call if its command needs a later version than the cluster has. */
+    void checkVersion() {
+        if (versionRequirement != null && !versionRequirement.isMet()) {
+            withdraw(versionRequirement.refusal());
+        }
     }
 
     boolean isAllowedIn(long currentTerm) {

@@ -41,6 +41,11 @@ public final class ClusterFeatureLevels {
         return agreed;
     }
 
+    /** {@return the version of the application that this node runs} */
+    public int ownVersion() {
+        return own.version();
+    }
+
     /**
      * Raises the levels. The new levels come from the log, a snapshot, the state machine's own store or the bootstrap
      * configuration.

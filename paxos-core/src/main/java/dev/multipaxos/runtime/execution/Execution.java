@@ -4,6 +4,7 @@ import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
@@ -491,29 +492,42 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Checks that a command can be decoded. The check runs before the command enters the log, because an undecodable
-     * command would stop every member once it was chosen. A client can send arbitrary bytes, and another member may run
-     * a newer version of the application. Any thread may call this method, just as any thread may call the codec.
+     * Checks that every member can decode a command. The check runs before the command enters the log, because a member
+     * stops at a chosen command that it cannot decode. A client can send arbitrary bytes, and may run a newer version
+     * of the application than some members. Any thread may call this method, just as any thread may call the codec.
      *
      * @param node this node's id, for the error message
      * @param payload the encoded command
-     * @return why the command cannot be decoded; null if it can
+     * @return why the command must not enter the log; null if it may
      */
     @Nullable
     public String problem(int node, Bytes payload) {
-        return problem(commandCodec, node, payload);
+        return problem(commandCodec, node, payload, levels.now().version());
     }
 
-    /** {@return why a codec cannot decode a command; null if it can} */
-    public static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload) {
+    /**
+     * Checks that this node can decode a forwarded command. The sender has already compared the command with the
+     * cluster version, and may have executed a version change that this node has not executed yet.
+     */
+    @Nullable
+    public String problemOfForwarded(int node, Bytes payload) {
+        return problem(commandCodec, node, payload, levels.ownVersion());
+    }
+
+    /** {@return why a version of the application cannot decode a command; null if it can} */
+    public static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload, int version) {
         String why;
         // this may be an application thread, whose interrupt flag must be preserved
         boolean interrupted = InterruptFlag.clear();
         try {
-            if (commandCodec.decode(payload) != null || !Objects.equals(payload, commandCodec.encodeNull())) {
+            if (commandCodec.decodeAtVersion(payload, version) != null
+                    || !Objects.equals(payload, commandCodec.encodeNull())) {
                 return null;
             }
             why = "they decode to null, which is allowed only for a result";
+        } catch (PaxosException.NotExecuted tooNew) {
+            return tooNew.getMessage() + ". The cluster has not reached that version yet. Start every member with it"
+                    + " (the setting `version`), and propose the command after the cluster version has risen";
         } catch (Throwable thrown) { // the bytes are at fault, for example if deep nesting overflows the stack
             String replaced = ReplacedJar.remedy(thrown).strip();
             why = thrown + (replaced.isEmpty() ? "" : ". " + replaced);

@@ -28,9 +28,10 @@ import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.calls.VersionRequirement;
 import dev.multipaxos.runtime.calls.WatchCall;
 import dev.multipaxos.runtime.environment.Environment;
-import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.TermTracker;
 import dev.multipaxos.runtime.loop.GroupConfig;
@@ -78,11 +79,12 @@ public final class GroupRuntime<C, R> {
     private final Environment environment;
     private final TimeSource time;
     private final GroupAssembly assembly;
-    // Proposing a command needs the next five fields. They are stored here, because reaching them through other objects
+    // Proposing a command needs the next six fields. They are stored here, because reaching them through other objects
     // would cost a cache miss for each object.
     private final Mailbox<EventDispatcher> mailbox;
     private final Codec<C> commands;
     private final Codec<R> answers;
+    private final ClusterFeatureLevels levels;
     private final int node;
     private final int acceptedBytes; // a command of this size is within every limit, now and later
 
@@ -107,6 +109,7 @@ public final class GroupRuntime<C, R> {
         this.mailbox = assembly.mailbox();
         this.commands = settings.commands();
         this.answers = settings.answers();
+        this.levels = assembly.execution().levels();
         this.node = settings.node();
         this.acceptedBytes = Math.min(
                 settings.limits().valueBytes(), assembly.identity().founding().valueBytesMax());
@@ -133,35 +136,36 @@ public final class GroupRuntime<C, R> {
      */
     CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark, long term) {
         long deadlineNanos = deadline(deadline);
-        Bytes payload = commands.encode(command);
-        if (payload.length() > acceptedBytes) {
-            PaxosException refusal = checkSize(payload);
-            if (refusal != null) {
-                return refused(refusal);
+        Bytes payload;
+        VersionRequirement requirement;
+        try {
+            payload = commands.encodeExactly(command);
+            if (payload.length() > acceptedBytes) {
+                checkSize(payload);
             }
-        }
-        // If the codec could encode a command but not decode it, every member would stop once that command was chosen.
-        String problem = Execution.problem(commands, node, payload);
-        if (problem != null) {
-            return refused(new PaxosException.NotExecuted("the command was refused: " + problem));
+            // A member that cannot decode the command would stop once the command was chosen.
+            requirement = VersionRequirement.of(commands, node, payload, levels);
+        } catch (PaxosException.NotExecuted refusal) {
+            return refused(refusal);
         }
         if (!requestBudget.enter(1, payload.length())) {
             return refused(overloaded());
         }
         ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, answers, deadlineNanos, bookmark);
         call.restrictToTerm(term);
+        call.require(requirement);
         call.useCallbacks(callbacks);
         call.measureBy(meters);
         return refuseUnless(mailbox.addProposal(call), call);
     }
 
     /**
-     * {@return the exception for a command that is larger than the cluster accepts so far; null if the size is
-     * accepted}
+     * Checks the size of a command.
      *
+     * @throws PaxosException.NotExecuted if the command is larger than the cluster accepts so far
      * @throws IllegalArgumentException if the command exceeds this member's own limit
      */
-    private @Nullable PaxosException checkSize(Bytes payload) {
+    private void checkSize(Bytes payload) {
         if (payload.length() > settings.limits().valueBytes()) {
             throw new IllegalArgumentException("the command has " + payload.length() + " bytes, but the limit is "
                     + settings.limits().valueBytes()
@@ -169,11 +173,10 @@ public final class GroupRuntime<C, R> {
         }
         int taken = assembly.valueBytesMax();
         if (payload.length() > taken) {
-            return new PaxosException.NotExecuted("the command has " + payload.length()
+            throw new PaxosException.NotExecuted("the command has " + payload.length()
                     + " bytes, but the limit is " + taken + " until all members run with Limits.valueBytes "
                     + settings.limits().valueBytes());
         }
-        return null;
     }
 
     /** Implements {@link dev.multipaxos.PaxosNode#read(Freshness, Supplier, Duration)}. */
@@ -222,7 +225,12 @@ public final class GroupRuntime<C, R> {
             return CompletableFuture.failedFuture(
                     new PaxosException.Unavailable("the deadline has passed; the request was not sent"));
         }
-        Bytes payload = settings.commands().encode(request);
+        Bytes payload;
+        try {
+            payload = commands.encodeExactly(request);
+        } catch (PaxosException.NotExecuted refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
         String problem = assembly.memberRequests().sizeProblem("request", payload);
         if (problem != null) {
             return CompletableFuture.failedFuture(new PaxosException.NotExecuted(problem));

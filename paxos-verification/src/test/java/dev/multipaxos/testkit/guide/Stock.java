@@ -3,8 +3,10 @@ package dev.multipaxos.testkit.guide;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -55,7 +57,26 @@ class Stock implements StateMachine<Stock.Command, Long> {
         return sum;
     }
 
-    static final Codec<Command> COMMANDS = Codec.of(Stock::encode, Stock::decode);
+    static final Codec<Command> COMMANDS = new Codec<>() {
+        @Override
+        public Bytes encode(Command command) {
+            return Bytes.wrap(Stock.encode(command));
+        }
+
+        @Override
+        public Command decode(Bytes bytes) {
+            return Stock.decode(bytes.toArray());
+        }
+
+        @Override
+        public Command decodeAtVersion(Bytes bytes, int version) {
+            Command command = decode(bytes);
+            if (command instanceof Move && version < 2) {
+                throw new PaxosException.NotExecuted("Move needs version 2 of the application");
+            }
+            return command;
+        }
+    };
 
     private static byte[] encode(Command command) {
         if (command instanceof AskVersion) {
