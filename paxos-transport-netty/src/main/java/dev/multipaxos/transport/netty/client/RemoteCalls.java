@@ -55,10 +55,9 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
         if (deadline.isNegative() || deadline.isZero()) {
             throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
         }
-        Bytes payload = encode(command);
         ClientCall<R> call;
         try {
-            call = admit(request, payload, deadline);
+            call = admit(request, encode(command), deadline);
         } catch (PaxosException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -73,7 +72,7 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
     }
 
     private Bytes encode(C command) {
-        Bytes payload = commands.encode(command);
+        Bytes payload = commands.encodeExactly(command);
         ClientSettings settings = thread.settings();
         if (payload.length() > settings.valueBytesMax()) {
             throw new IllegalArgumentException("the command or query has " + payload.length()
