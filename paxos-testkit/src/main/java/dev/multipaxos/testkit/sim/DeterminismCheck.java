@@ -29,13 +29,26 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
     private static final int NAMED_MAX = 8;
 
     private final GuardedWorkload<C, R> workload;
-    private final List<@Nullable Seen> answers = new ArrayList<>(); // by the call's id
-    private final Map<Long, Seen> states = new HashMap<>(); // by slot
-    private final Map<Long, Digested> digests = new HashMap<>(); // by slot
-    private final ExecutionTimes executionTimes = new ExecutionTimes();
+    private final List<@Nullable Seen> answers; // by the call's id
+    private final Map<Long, Seen> states; // by slot
+    private final Map<Long, Digested> digests; // by slot
+    private final ExecutionTimes executionTimes;
 
     DeterminismCheck(GuardedWorkload<C, R> workload) {
         this.workload = workload;
+        this.answers = new ArrayList<>();
+        this.states = new HashMap<>();
+        this.digests = new HashMap<>();
+        this.executionTimes = new ExecutionTimes();
+    }
+
+    /** Creates a check for another release, which must agree with everything that {@code other} observes. */
+    DeterminismCheck(GuardedWorkload<C, R> workload, DeterminismCheck<?, ?> other) {
+        this.workload = workload;
+        this.answers = other.answers;
+        this.states = other.states;
+        this.digests = other.digests;
+        this.executionTimes = other.executionTimes;
     }
 
     /** {@return the log positions at which calls were executed and sessions ended} */

@@ -14,11 +14,14 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /**
-     * The context of a workload that runs as one of many groups on hosts.
+     * The context of a workload that runs beside others: as one of many groups on hosts, or as an earlier release.
      *
      * @param group the group's name
      * @param places the resources that all groups share
@@ -54,6 +57,14 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         this.commands = workload.commands();
         this.answers = workload.answers();
         this.canonical = workload.snapshotsAreCanonical();
+    }
+
+    /** {@return the guard of an earlier release, which shares this guard's directories and reports its errors here} */
+    <D, S extends @Nullable Object> GuardedWorkload<D, S> earlier(Workload<D, S> release, int version) {
+        Consumer<AssertionError> report = error ->
+                found(error.getMessage() + " (in the earlier release, version " + version + ")", error.getCause());
+        return new GuardedWorkload<>(
+                release, new Hosted("", places, Collections.newSetFromMap(new IdentityHashMap<>()), report));
     }
 
     /** {@return the name of the group on hosts, or an empty string on standalone nodes} */
@@ -135,13 +146,13 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /** Encodes a command that a client is about to send, and checks that the encoded bytes can be decoded. */
     Bytes asked(C command) {
-        Bytes encoded = encoded(commands, command);
+        Bytes encoded = encoded(commands::encodeExactly, command);
         int max = workload.commandBytesMax();
         check(
                 encoded.length() <= max,
                 () -> "codec: " + command + " is encoded to " + encoded.length() + " bytes, but commandBytesMax() is "
                         + max);
-        checkDecodes(commands, command, encoded);
+        checkDecodes(commands, commands::encodeExactly, command, encoded);
         return encoded;
     }
 
@@ -150,7 +161,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     Bytes encoded(R answer) {
-        return encoded(answers, answer);
+        return encoded(answers::encode, answer);
     }
 
     R answer(Bytes encoded) {
@@ -159,22 +170,23 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /** Checks that a result can be decoded. */
     void checkDecodes(R answer, Bytes encoded) {
-        checkDecodes(answers, answer, encoded);
+        checkDecodes(answers, answers::encode, answer, encoded);
     }
 
-    private <T extends @Nullable Object> Bytes encoded(Codec<T> codec, T value) {
-        return guard(() -> "codec: encoding " + value, () -> codec.encode(value));
+    private <T extends @Nullable Object> Bytes encoded(Function<T, Bytes> encoder, T value) {
+        return guard(() -> "codec: encoding " + value, () -> encoder.apply(value));
     }
 
     private <T extends @Nullable Object> T decoded(Codec<T> codec, Bytes encoded) {
         return guard(() -> "codec: decoding " + encoded, () -> codec.decode(encoded));
     }
 
-    private <T extends @Nullable Object> void checkDecodes(Codec<T> codec, T value, Bytes encoded) {
+    private <T extends @Nullable Object> void checkDecodes(
+            Codec<T> codec, Function<T, Bytes> encoder, T value, Bytes encoded) {
         T decoded = guard(
                 () -> "codec: " + value + " is encoded to " + encoded + ", but decoding these bytes",
                 () -> codec.decode(encoded));
-        Bytes again = encoded(codec, decoded);
+        Bytes again = encoded(encoder, decoded);
         check(
                 again.equals(encoded),
                 () -> "codec: " + value + " is encoded to " + encoded + ", which is decoded to " + decoded

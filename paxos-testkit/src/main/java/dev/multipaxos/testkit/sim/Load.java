@@ -47,6 +47,7 @@ final class Load<C, R extends @Nullable Object> {
     private final SplittableRandom random;
     private final Recorder<C, R> recorder;
     private final LogWitness log = new LogWitness();
+    private @Nullable EarlierRelease<?, ?> earlier; // null unless the run is a rolling upgrade
 
     /** A client request. */
     record Call(long id, Bytes command) {}
@@ -73,22 +74,60 @@ final class Load<C, R extends @Nullable Object> {
         this.recorder = new Recorder<>(clock);
     }
 
+    /** The release that a rolling upgrade replaces. */
+    private record EarlierRelease<C, R extends @Nullable Object>(
+            Rollout rollout, GuardedWorkload<C, R> workload, DeterminismCheck<C, R> determinismCheck) {
+
+        Bytes command(SplittableRandom random) {
+            return workload.asked(workload.command(random));
+        }
+
+        @Nullable
+        Bytes query(SplittableRandom random) {
+            C query = workload.query(random);
+            return query == null ? null : workload.asked(query);
+        }
+
+        CheckedMachine<C, R> machine(SplittableRandom checks, int node, int life, @Nullable Store store) {
+            return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
+        }
+    }
+
+    /** Uses the earlier release wherever the rollout selects it. */
+    void follow(Rollout rollout) {
+        earlier = earlier(rollout, rollout.releases().from());
+    }
+
+    private <D, S extends @Nullable Object> EarlierRelease<D, S> earlier(Rollout rollout, Workload<D, S> release) {
+        GuardedWorkload<D, S> guarded =
+                workload.earlier(release, rollout.releases().fromVersion());
+        return new EarlierRelease<>(rollout, guarded, new DeterminismCheck<>(guarded, determinismCheck));
+    }
+
     // ---- calls
 
     /** {@return a new command, recorded as invoked} */
     Call command(int client) {
-        return call(client, workload.command(random));
+        if (earlier != null && earlier.rollout().isCommandOld(client)) {
+            Bytes encoded = earlier.command(random);
+            return call(client, workload.command(encoded), encoded);
+        }
+        C command = workload.command(random);
+        return call(client, command, workload.asked(command));
     }
 
     /** {@return a new query, recorded as invoked, or null if the workload has none} */
     @Nullable
     Call query(int client) {
+        if (earlier != null && earlier.rollout().isQueryOld()) {
+            Bytes encoded = earlier.query(random);
+            return encoded == null ? null : call(client, workload.command(encoded), encoded);
+        }
         C query = workload.query(random);
-        return query == null ? null : call(client, query);
+        return query == null ? null : call(client, query, workload.asked(query));
     }
 
-    private Call call(int client, C wanted) {
-        Bytes encoded = workload.asked(wanted);
+    private Call call(int client, C wanted, Bytes encoded) {
         int padding = random.nextInt(paddingMax + 1);
         long id = recorder.invoked(client, wanted);
         ByteBuffer bytes = ByteBuffer.allocate(HEAD_BYTES + padding + encoded.length());
@@ -154,10 +193,12 @@ final class Load<C, R extends @Nullable Object> {
      * layout that the class comment describes. {@code mayHaveStore} specifies whether the state machine may have its
      * own store.
      */
-    CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
+    CheckedMachine<?, ?> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);
         Store store = mayHaveStore ? stores.computeIfAbsent((long) node, none -> new Store(workload, node)) : null;
-        return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
+        return earlier != null && !earlier.rollout().isUpgraded(node)
+                ? earlier.machine(checks, node, life, store)
+                : new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
     }
 
     /** {@return a state machine for a host} The parameter {@code store} identifies the replica on that host. */

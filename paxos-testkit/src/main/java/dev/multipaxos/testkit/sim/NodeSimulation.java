@@ -52,6 +52,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private final NodeChaos chaos;
     private final Clients clients;
     private final Observer observer;
+    private final @Nullable Rollout rollout; // null unless the workload has two releases
 
     NodeSimulation(long seed, SimulationConfig config, Workload<?, ?> workload, FaultHook faultHook) {
         this.seed = seed;
@@ -77,6 +78,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         this.chaos = new NodeChaos(this, swarm, config, random.split());
         this.clients = new Clients(this, swarm, random.split(), invariantChecker, config.commandsMax());
         this.restarts = random.split();
+        this.rollout = workload instanceof TwoReleases<?, ?> releases
+                ? new Rollout(releases, this, swarm.nodes(), random.split())
+                : null;
+        if (rollout != null) {
+            load.follow(rollout);
+        }
     }
 
     @Override
@@ -123,6 +130,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     @Override
     void afterEvent() {
         load.rethrow();
+        if (rollout != null) {
+            rollout.afterEvent();
+        }
     }
 
     // ---- frames ----
@@ -216,6 +226,11 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     Load<?, ?> load() {
         return load;
+    }
+
+    @Nullable
+    Rollout rollout() {
+        return rollout;
     }
 
     MemberChanges changes() {

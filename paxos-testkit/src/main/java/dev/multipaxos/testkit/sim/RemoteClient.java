@@ -342,7 +342,8 @@ abstract class RemoteClient {
                 commandServed |= simulation.isCalm();
                 load.answered(command.call.id(), result.payload());
             }
-            case REFUSED -> end(result.sequence(), command, true);
+            // An earlier leader may have accepted the command, for example if it runs a later release.
+            case REFUSED -> end(result.sequence(), command, command.submissions == 1);
             case OUTSIDE_WINDOW -> {
                 simulation.observer().hit(Situation.OUTSIDE_WINDOW);
                 end(result.sequence(), command, command.submissions == 1);

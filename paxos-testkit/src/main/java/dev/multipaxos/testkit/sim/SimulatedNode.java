@@ -120,6 +120,10 @@ final class SimulatedNode extends SimulatedProcess {
      * Codec#bytes}, the event loop validates them. With any other codec, a separate thread validates them.
      */
     private Codec<Bytes> commands() {
+        Rollout rollout = simulation.rollout();
+        if (rollout != null) {
+            return rollout.commands(id);
+        }
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
     }
 
@@ -385,6 +389,10 @@ final class SimulatedNode extends SimulatedProcess {
             version++;
             upgrades += confirmed ? 1 : 0;
             observer.struck(Fault.UPGRADES);
+        }
+        Rollout rollout = simulation.rollout();
+        if (rollout != null) {
+            version = rollout.starts(this);
         }
         if (stranger == null) {
             invariantChecker.levels().starts(id, swarm.levels(version, upgrades));

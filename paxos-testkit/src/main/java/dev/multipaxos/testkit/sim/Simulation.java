@@ -73,9 +73,11 @@ public final class Simulation {
         config.checkForced();
         this.seed = seed;
         this.config = config;
+        boolean isUpgrade = workloads.stream().anyMatch(TwoReleases.class::isInstance);
+        SimulationConfig allowed = isUpgrade ? TwoReleases.restrict(config) : config;
         this.run = config.hasHosts()
                 ? new HostSimulation(seed, config, List.copyOf(workloads))
-                : new NodeSimulation(seed, config, workloads.get(0), faultHook);
+                : new NodeSimulation(seed, allowed, workloads.get(0), faultHook);
     }
 
     /**

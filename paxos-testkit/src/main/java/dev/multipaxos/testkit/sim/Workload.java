@@ -30,6 +30,26 @@ import org.jspecify.annotations.Nullable;
 public interface Workload<C, R extends @Nullable Object> {
 
     /**
+     * Combines two releases of an application. All nodes start with the earlier release, and are restarted one at a
+     * time with the later one while the faults and calls continue. Both releases generate commands, and each node checks
+     * them with {@link Codec#decodeAtVersion} of its release. The simulation fails if a release cannot read a command or
+     * snapshot that reaches it, or if the releases return different results. It runs on standalone nodes, without
+     * membership changes.
+     *
+     * @param from the earlier release
+     * @param fromVersion its {@linkplain dev.multipaxos.PaxosNode.Builder#version version}
+     * @param to the later release, whose specification checks the calls of both
+     * @param toVersion its version, at least {@code fromVersion}
+     * @param <C> the type of commands and queries in the later release
+     * @param <R> the result type in the later release
+     * @return the workload to simulate
+     */
+    static <C, R extends @Nullable Object> Workload<C, R> rollingUpgrade(
+            Workload<?, ?> from, int fromVersion, Workload<C, R> to, int toVersion) {
+        return new TwoReleases<>(from, fromVersion, to, toVersion);
+    }
+
+    /**
      * {@return a fresh state machine; the simulation requests one each time a node starts, and also when it needs a
      * machine into which to restore a snapshot}
      */
