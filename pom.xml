@@ -119,6 +119,7 @@
     <!-- The oldest supported versions, those of Spring Boot 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
     <slf4j.oldest.version>2.0.4</slf4j.oldest.version>
+    <jackson.oldest.version>2.14.1</jackson.oldest.version>
 
     <!-- Examples, tools and benchmarks -->
     <jackson.version>2.22.4</jackson.version>

@@ -40,6 +40,11 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -72,6 +77,61 @@
         <configuration>
           <useModulePath>false</useModulePath>
         </configuration>
+        <executions>
+          <execution>
+            <id>oldest-libraries</id>
+            <phase>${oldest-libraries.phase}</phase>
+            <configuration>
+              <systemPropertyVariables>
+                <jackson.version>${jackson.oldest.version}</jackson.version>
+              </systemPropertyVariables>
+              <classpathDependencyExcludes combine.self="override">
+                <exclude>com.fasterxml.jackson.*:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies combine.self="override">
+                <dependency>
+                  <groupId>com.fasterxml.jackson.datatype</groupId>
+                  <artifactId>jackson-datatype-jdk8</artifactId>
+                  <version>${jackson.oldest.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>com.fasterxml.jackson.datatype</groupId>
+                  <artifactId>jackson-datatype-jsr310</artifactId>
+                  <version>${jackson.oldest.version}</version>
+                </dependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- This version, which Spring Boot 3.1.0 selects, needs RecordAccessorIntrospector. -->
+            <id>jackson-2.15.0</id>
+            <phase>${oldest-libraries.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <reportsDirectory>${project.build.directory}/surefire-reports-jackson-2.15.0</reportsDirectory>
+              <systemPropertyVariables>
+                <jackson.version>2.15.0</jackson.version>
+              </systemPropertyVariables>
+              <classpathDependencyExcludes>
+                <exclude>com.fasterxml.jackson.*:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <dependency>
+                  <groupId>com.fasterxml.jackson.datatype</groupId>
+                  <artifactId>jackson-datatype-jdk8</artifactId>
+                  <version>2.15.0</version>
+                </dependency>
+                <dependency>
+                  <groupId>com.fasterxml.jackson.datatype</groupId>
+                  <artifactId>jackson-datatype-jsr310</artifactId>
+                  <version>2.15.0</version>
+                </dependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

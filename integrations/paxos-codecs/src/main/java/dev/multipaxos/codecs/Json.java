@@ -8,19 +8,16 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleAbstractTypeResolver;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
-import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.LinkedHashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -28,6 +25,9 @@ import java.util.function.Consumer;
  * Creates thread-safe JSON codecs. Records and sealed interfaces need no annotations. Fields, map keys and set elements
  * are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException} on invalid input,
  * which includes unknown fields: a member that ignored a part of a command would diverge from the others.
+ *
+ * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if it would be decoded as a
+ * different value. Use {@link Since} to keep a new field or type out of the log until every member knows it.
  */
 public final class Json {
     private Json() {}
@@ -56,6 +56,7 @@ public final class Json {
         JsonMapper.Builder builder = JsonMapper.builder()
                 .annotationIntrospector(new SealedTypeIntrospector())
                 .addModules(new Jdk8Module(), new JavaTimeModule())
+                .addMixIn(Bytes.class, BytesMixIn.class)
                 .visibility(PropertyAccessor.GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
                 .visibility(PropertyAccessor.FIELD, Visibility.ANY)
@@ -77,39 +78,21 @@ public final class Json {
                         DeserializationFeature.ACCEPT_FLOAT_AS_INT);
         customizer.accept(builder);
         ObjectMapper mapper = builder.build();
-        // The iteration order of a HashSet can depend on identity hash codes, which differ between members.
-        mapper.registerModule(new SimpleModule("multipaxos-sets")
-                .addAbstractTypeMapping(Set.class, LinkedHashSet.class)
-                .setSerializerModifier(new SetSorter(mapper)));
-        return new JsonCodec<>(
-                type.getTypeName(),
-                mapper.readerFor(mapper.constructType(type)),
-                mapper.writerFor(mapper.constructType(type)));
-    }
+        mapper.registerModule(new SimpleModule("multipaxos-sets") {
+            private static final long serialVersionUID = 1;
 
-    private record JsonCodec<T>(String name, ObjectReader reader, ObjectWriter writer) implements Codec<T> {
-        @Override
-        public Bytes encode(T value) {
-            Objects.requireNonNull(value, "null cannot be proposed");
-            try {
-                return Bytes.wrap(writer.writeValueAsBytes(value));
-            } catch (IOException e) {
-                throw new IllegalArgumentException("cannot encode " + name + " as JSON: " + e.getMessage(), e);
+            @Override
+            public void setupModule(SetupContext context) {
+                // The iteration order of a HashSet can depend on identity hash codes, which differ between members.
+                context.addAbstractTypeResolver(
+                        new SimpleAbstractTypeResolver().addMapping(Set.class, LinkedHashSet.class));
+                context.addAbstractTypeResolver(new HashOrderResolver());
+                context.addBeanSerializerModifier(new SetSorter(mapper));
+                if (RecordAccessorIntrospector.isNeeded()) {
+                    context.appendAnnotationIntrospector(new RecordAccessorIntrospector());
+                }
             }
-        }
-
-        @Override
-        public Bytes encodeNull() {
-            return Bytes.utf8("null");
-        }
-
-        @Override
-        public T decode(Bytes bytes) {
-            try {
-                return reader.readValue(bytes.array(), bytes.offset(), bytes.length());
-            } catch (IOException e) {
-                throw new IllegalArgumentException("cannot decode " + name + " from JSON: " + e.getMessage(), e);
-            }
-        }
+        });
+        return new JsonCodec<>(type, mapper);
     }
 }

@@ -1,0 +1,45 @@
+package dev.multipaxos.codecs;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place at which a decoded value differs from the proposed value.
+ *
+ * @param path the fields and indexes that lead to the place, such as {@code .items[2].price}
+ * @param proposed a description of the proposed value at that place
+ * @param decoded a description of the decoded value
+ */
+record Difference(String path, String proposed, String decoded) {
+    private static final int TEXT_CHARS_MAX = 60;
+
+    static Difference of(@Nullable Object proposed, @Nullable Object decoded) {
+        return new Difference("", describe(proposed), describe(decoded));
+    }
+
+    Difference below(String step) {
+        return new Difference(step + path, proposed, decoded);
+    }
+
+    /** Describes a value. The text of strings and objects is left out, because it may be confidential or huge. */
+    private static String describe(@Nullable Object value) {
+        if (value == null) {
+            return "null";
+        }
+        String name = value.getClass().getSimpleName();
+        String type = name.isEmpty() ? value.getClass().getName() : name;
+        return value instanceof Number || value instanceof Boolean || value instanceof Enum
+                ? type + " " + shortText(value)
+                : "a value of type " + type;
+    }
+
+    static String shortText(@Nullable Object value) {
+        String text = String.valueOf(value);
+        return text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX) + "...";
+    }
+
+    @Override
+    public String toString() {
+        return path + " is " + proposed + ", but would be decoded as "
+                + (decoded.equals(proposed) ? "another value of that type" : decoded);
+    }
+}

@@ -1,0 +1,139 @@
+package dev.multipaxos.codecs;
+
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The codec that {@link Json} creates. Thread-safe.
+ *
+ * <p>The behaviour of {@link #encode} and {@link #decode} is part of the stored format: logged commands must decode as
+ * they always did, and members compare the bytes of their results. All checks therefore happen before a command enters
+ * the log (decision 0076).
+ */
+final class JsonCodec<T> implements Codec<T> {
+    private final String name;
+    private final JavaType type;
+    private final ObjectMapper mapper;
+    private final ObjectReader reader;
+    private final ObjectWriter writer;
+    private final ClassFields classFields;
+    private final Map<Integer, ObjectReader> readersByVersion = new ConcurrentHashMap<>();
+    private volatile @Nullable ObjectWriter commandWriter; // A codec for results never creates this writer.
+
+    JsonCodec(Type type, ObjectMapper mapper) {
+        this.name = type.getTypeName();
+        this.type = mapper.constructType(type);
+        this.mapper = mapper;
+        this.reader = mapper.readerFor(this.type);
+        this.writer = mapper.writerFor(this.type);
+        this.classFields = new ClassFields(mapper);
+    }
+
+    @Override
+    public Bytes encode(T value) {
+        Objects.requireNonNull(value, "null cannot be proposed");
+        try {
+            return Bytes.wrap(writer.writeValueAsBytes(value));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cannot encode " + name + " as JSON: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public Bytes encodeExactly(T value) {
+        Bytes json = withoutUnusedFields(value);
+        if (json != null && problem(value, json) == null) {
+            return json;
+        }
+        // A custom deserializer or a required property may need the omitted fields.
+        json = encode(value);
+        String problem = problem(value, json);
+        if (problem != null) {
+            throw new PaxosException.NotExecuted(problem);
+        }
+        return json;
+    }
+
+    /** {@return the JSON; null if it cannot be written, in which case {@link #encode} reports any error} */
+    private @Nullable Bytes withoutUnusedFields(T value) {
+        ObjectWriter omitting = commandWriter;
+        if (omitting == null) {
+            omitting = mapper.copy()
+                    .registerModule(
+                            new SimpleModule("multipaxos-unused").setSerializerModifier(new UnusedFieldOmitter()))
+                    .writerFor(type);
+            commandWriter = omitting;
+        }
+        try {
+            return Bytes.wrap(omitting.writeValueAsBytes(Objects.requireNonNull(value, "null cannot be proposed")));
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    /** {@return why the JSON does not represent the value; null if it does} */
+    private @Nullable String problem(T value, Bytes json) {
+        String root = value.getClass().getSimpleName();
+        try {
+            Difference difference = new ValueComparison(mapper, classFields).compare(value, read(reader, json));
+            return difference == null
+                    ? null
+                    : root + difference + ". Propose a value that JSON preserves, for example in a field of"
+                            + " exactly its type and without an initializer";
+        } catch (IOException | RuntimeException | StackOverflowError e) {
+            return "the JSON of " + root + " cannot be decoded: " + e;
+        }
+    }
+
+    @Override
+    public Bytes encodeNull() {
+        return Bytes.utf8("null");
+    }
+
+    @Override
+    public T decode(Bytes bytes) {
+        try {
+            return read(reader, bytes);
+        } catch (IOException e) {
+            throw undecodable(e);
+        }
+    }
+
+    @Override
+    public T decodeAtVersion(Bytes bytes, int version) {
+        ObjectReader restricted = readersByVersion.get(version);
+        if (restricted == null) {
+            restricted =
+                    mapper.copy().registerModule(new VersionModule(version)).readerFor(type);
+            readersByVersion.put(version, restricted);
+        }
+        try {
+            ParserLimits.check(mapper.getFactory(), bytes);
+            return read(restricted, bytes);
+        } catch (VersionModule.TooNewException e) {
+            throw new PaxosException.NotExecuted(e.getOriginalMessage());
+        } catch (IOException e) {
+            throw undecodable(e);
+        }
+    }
+
+    private T read(ObjectReader with, Bytes json) throws IOException {
+        return with.readValue(json.array(), json.offset(), json.length());
+    }
+
+    private IllegalArgumentException undecodable(IOException cause) {
+        return new IllegalArgumentException("cannot decode " + name + " from JSON: " + cause.getMessage(), cause);
+    }
+}

@@ -1,0 +1,92 @@
+package dev.multipaxos.codecs;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.PropertyName;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Omits the empty optionals and the {@link Since} fields of a command if decoding restores them anyway. A member that
+ * does not know such a field can then decode the command.
+ */
+final class UnusedFieldOmitter extends BeanSerializerModifier {
+    private static final long serialVersionUID = 1;
+
+    private static final Map<Class<?>, Object> EMPTY_OPTIONALS = Map.of(
+            Optional.class, Optional.empty(),
+            OptionalInt.class, OptionalInt.empty(),
+            OptionalLong.class, OptionalLong.empty(),
+            OptionalDouble.class, OptionalDouble.empty());
+
+    /** {@return the value that Jackson passes to a constructor for a missing field} */
+    static @Nullable Object missingArgument(Class<?> type) {
+        return type.isPrimitive() ? ClassUtil.defaultValue(type) : EMPTY_OPTIONALS.get(type);
+    }
+
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+            SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+        properties.replaceAll(property -> {
+            boolean isNew = property.getAnnotation(Since.class) != null;
+            Object empty = EMPTY_OPTIONALS.get(property.getType().getRawClass());
+            if (property.getClass() != BeanPropertyWriter.class || (!isNew && empty == null)) {
+                return property;
+            }
+            Object initial = initialValue(config, bean, property);
+            return isNew || Objects.equals(initial, empty) ? new OmittingWriter(property, initial) : property;
+        });
+        return properties;
+    }
+
+    private static @Nullable Object initialValue(
+            SerializationConfig config, BeanDescription bean, BeanPropertyWriter property) {
+        Object fresh = bean.getBeanClass().isRecord() || bean.getType().isAbstract()
+                ? null
+                : bean.instantiateBean(config.canOverrideAccessModifiers());
+        if (fresh == null) {
+            return missingArgument(property.getType().getRawClass());
+        }
+        property.fixAccess(config);
+        return property.getMember().getValue(fresh);
+    }
+
+    private static final class OmittingWriter extends BeanPropertyWriter {
+        private static final long serialVersionUID = 1;
+
+        private final transient @Nullable Object omitted;
+
+        OmittingWriter(BeanPropertyWriter property, @Nullable Object omitted) {
+            super(property);
+            this.omitted = omitted;
+        }
+
+        private OmittingWriter(OmittingWriter property, PropertyName name) {
+            super(property, name);
+            this.omitted = property.omitted;
+        }
+
+        @Override
+        protected BeanPropertyWriter _new(PropertyName name) {
+            return new OmittingWriter(this, name);
+        }
+
+        @Override
+        public void serializeAsField(Object bean, JsonGenerator out, SerializerProvider provider) throws Exception {
+            if (!Objects.equals(omitted, get(bean))) {
+                super.serializeAsField(bean, out, provider);
+            }
+        }
+    }
+}

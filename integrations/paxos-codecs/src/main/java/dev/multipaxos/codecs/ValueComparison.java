@@ -1,0 +1,233 @@
+package dev.multipaxos.codecs;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a proposed value with its decoded copy, field by field. It does not rely on the application's {@code equals}
+ * methods, which may be missing or may ignore fields. Collections may differ in their implementation, and sets and maps
+ * in their order. An instance is used for one comparison, by one thread.
+ */
+final class ValueComparison {
+    private final ObjectMapper mapper;
+    private final ClassFields classFields;
+    // The decoded object with which each mutable object was last compared. Jackson can encode cycles of such objects.
+    private @Nullable IdentityHashMap<Object, Object> visited;
+
+    ValueComparison(ObjectMapper mapper, ClassFields classFields) {
+        this.mapper = mapper;
+        this.classFields = classFields;
+    }
+
+    /** {@return the first difference; null if there is none} */
+    @Nullable
+    @SuppressWarnings("ReferenceEquality")
+    Difference compare(@Nullable Object proposed, @Nullable Object decoded) throws IOException {
+        if (proposed == decoded) {
+            return null;
+        } else if (proposed == null || decoded == null) {
+            return Difference.of(proposed, decoded);
+        } else if (proposed instanceof String || proposed instanceof Long || proposed instanceof Integer) {
+            return proposed.equals(decoded) ? null : Difference.of(proposed, decoded);
+        } else if (proposed instanceof Optional<?> one && decoded instanceof Optional<?> other) {
+            return compare(one.orElse(null), other.orElse(null));
+        } else if (proposed instanceof AtomicReference<?> one && decoded instanceof AtomicReference<?> other) {
+            return compare(one.get(), other.get());
+        } else if (proposed.getClass().isArray()) {
+            return compareArrays(proposed, decoded);
+        }
+        Optional<List<Field>> fields = classFields.of(proposed.getClass());
+        if (proposed instanceof Collection<?> || proposed instanceof Map<?, ?>) {
+            Difference difference = compareContents(proposed, decoded);
+            return difference != null || fields.isEmpty() || fields.get().isEmpty()
+                    ? difference
+                    : compareFields(fields.get(), proposed, decoded);
+        } else if (fields.isPresent()) {
+            return compareFields(fields.get(), proposed, decoded);
+        } else if (proposed instanceof Map.Entry<?, ?> one && decoded instanceof Map.Entry<?, ?> other) {
+            Difference difference = compare(one.getKey(), other.getKey());
+            return difference != null ? difference : compare(one.getValue(), other.getValue());
+        }
+        return areEqual(proposed, decoded) ? null : Difference.of(proposed, decoded);
+    }
+
+    private static boolean areEqual(Object proposed, Object decoded) {
+        if (proposed instanceof Pattern one && decoded instanceof Pattern other) {
+            return one.pattern().equals(other.pattern()) && one.flags() == other.flags();
+        } else if (!(proposed instanceof URL) && proposed.equals(decoded)) { // URL.equals would look up the host.
+            return decoded.equals(proposed);
+        }
+        boolean isDefinedByText = proposed instanceof URL
+                || proposed instanceof Number
+                || proposed instanceof AtomicBoolean
+                || proposed instanceof CharSequence;
+        return isDefinedByText
+                && proposed.getClass() == decoded.getClass()
+                && proposed.toString().equals(decoded.toString());
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private @Nullable Difference compareFields(List<Field> fields, Object proposed, Object decoded) throws IOException {
+        if (proposed.getClass() != decoded.getClass()) {
+            return Difference.of(proposed, decoded);
+        }
+        if (!(proposed instanceof Record)) {
+            visited = visited == null ? new IdentityHashMap<>(4) : visited;
+            if (visited.put(proposed, decoded) == decoded) {
+                return null;
+            }
+        }
+        for (Field field : fields) {
+            Difference difference = compare(read(field, proposed), read(field, decoded));
+            if (difference != null) {
+                return difference.below("." + field.getName());
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable Object read(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(field + " was made accessible, but cannot be read", e);
+        }
+    }
+
+    private @Nullable Difference compareArrays(Object proposed, Object decoded) throws IOException {
+        if (proposed instanceof Object[] one && decoded instanceof Object[] other && one.length == other.length) {
+            return compareInOrder(Arrays.asList(one), Arrays.asList(other));
+        }
+        return Objects.deepEquals(proposed, decoded) ? null : Difference.of(proposed, decoded);
+    }
+
+    private @Nullable Difference compareContents(Object proposed, Object decoded) throws IOException {
+        if (isSorted(decoded) && !Objects.equals(comparator(proposed), comparator(decoded))) {
+            return new Difference("", "sorted by a comparator", "a collection without that comparator");
+        } else if (proposed instanceof Map<?, ?> one && decoded instanceof Map<?, ?> other) {
+            return compareMaps(one, other);
+        } else if (proposed instanceof Collection<?> one
+                && decoded instanceof Collection<?> other
+                && one instanceof Set == other instanceof Set
+                && one.size() == other.size()) {
+            return one instanceof Set ? compareSets(one, other) : compareInOrder(one, other);
+        }
+        return Difference.of(proposed, decoded);
+    }
+
+    private static boolean isSorted(Object container) {
+        return container instanceof SortedSet || container instanceof SortedMap || container instanceof PriorityQueue;
+    }
+
+    /** {@return the comparator of a sorted container; null for the natural order} */
+    private static @Nullable Comparator<?> comparator(Object container) {
+        Comparator<?> comparator = null;
+        if (container instanceof SortedSet<?> set) {
+            comparator = set.comparator();
+        } else if (container instanceof SortedMap<?, ?> map) {
+            comparator = map.comparator();
+        } else if (container instanceof PriorityQueue<?> queue) {
+            comparator = queue.comparator();
+        }
+        return Comparator.<String>naturalOrder().equals(comparator) ? null : comparator;
+    }
+
+    private @Nullable Difference compareInOrder(Collection<?> proposed, Collection<?> decoded) throws IOException {
+        Iterator<?> others = decoded.iterator();
+        int index = 0;
+        for (Object element : proposed) {
+            Difference difference = compare(element, others.next());
+            if (difference != null) {
+                return difference.below("[" + index + "]");
+            }
+            index++;
+        }
+        return null;
+    }
+
+    private @Nullable Difference compareSets(Collection<?> proposed, Collection<?> decoded) throws IOException {
+        return compareEntries(withoutValues(proposed), withoutValues(decoded), false);
+    }
+
+    private @Nullable Difference compareMaps(Map<?, ?> proposed, Map<?, ?> decoded) throws IOException {
+        return proposed.size() == decoded.size()
+                ? compareEntries(entries(proposed), entries(decoded), true)
+                : Difference.of(proposed, decoded);
+    }
+
+    /** An entry of a map, or an element of a set. */
+    private record Entry(@Nullable Object key, @Nullable Object value) {}
+
+    private static List<Entry> withoutValues(Collection<?> set) {
+        List<Entry> entries = new ArrayList<>(set.size());
+        set.forEach(element -> entries.add(new Entry(element, null)));
+        return entries;
+    }
+
+    private static List<Entry> entries(Map<?, ?> map) {
+        List<Entry> entries = new ArrayList<>(map.size());
+        map.forEach((key, value) -> entries.add(new Entry(key, value)));
+        return entries;
+    }
+
+    /** Pairs the entries by equal keys. If some key has no equal partner, pairs them by their JSON text instead. */
+    private @Nullable Difference compareEntries(List<Entry> proposed, List<Entry> decoded, boolean isMap)
+            throws IOException {
+        Map<@Nullable Object, Entry> byKey = new HashMap<>();
+        decoded.forEach(entry -> byKey.put(entry.key(), entry));
+        List<Entry> partners = new ArrayList<>(proposed.size());
+        for (Entry entry : proposed) {
+            Entry partner = byKey.remove(entry.key());
+            if (partner == null) {
+                return comparePairs(sortedByText(proposed), sortedByText(decoded), isMap);
+            }
+            partners.add(partner);
+        }
+        return comparePairs(proposed, partners, isMap);
+    }
+
+    private List<Entry> sortedByText(List<Entry> entries) throws IOException {
+        IdentityHashMap<Entry, String> texts = new IdentityHashMap<>();
+        for (Entry entry : entries) {
+            texts.put(entry, mapper.writeValueAsString(entry.key()));
+        }
+        return entries.stream().sorted(Comparator.comparing(texts::get)).toList();
+    }
+
+    private @Nullable Difference comparePairs(List<Entry> proposed, List<Entry> decoded, boolean isMap)
+            throws IOException {
+        for (int i = 0; i < proposed.size(); i++) {
+            Entry entry = proposed.get(i);
+            Difference difference = compare(entry.key(), decoded.get(i).key());
+            if (difference != null) {
+                return difference.below(isMap ? "[a key]" : "[an element]");
+            }
+            difference = compare(entry.value(), decoded.get(i).value());
+            if (difference != null) {
+                return difference.below("[" + Difference.shortText(entry.key()) + "]");
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,138 @@
+package dev.multipaxos.codecs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.testkit.sim.Simulation;
+import dev.multipaxos.testkit.sim.SimulationConfig;
+import dev.multipaxos.testkit.sim.Violation;
+import dev.multipaxos.testkit.sim.Workload;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.ToLongBiFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Simulates upgrades of a counter whose second release adds a field to its command. */
+@Tag("scaled")
+class RollingUpgradeTest {
+    private static final int SEEDS = Integer.getInteger("upgrade.seeds", Boolean.getBoolean("test.quick") ? 3 : 8);
+
+    record Add(long amount) {}
+
+    record AddTimes(long amount, @Since(2) Optional<Long> times) {}
+
+    record Undeclared(long amount, Optional<Long> times) {}
+
+    /** A release of the counter. The function {@code increment} receives the cluster version and a command. */
+    private record Release<C>(
+            Codec<C> commands, Function<SplittableRandom, C> generator, ToLongBiFunction<Integer, C> increment)
+            implements Workload<C, Long> {
+
+        @Override
+        public StateMachine<C, Long> stateMachine() {
+            return new StateMachine<>() {
+                private long sum;
+
+                @Override
+                public Long apply(Context at, C command) {
+                    sum += increment.applyAsLong(at.version(), command);
+                    return sum;
+                }
+
+                @Override
+                public Long query(Context at, C query) {
+                    return sum;
+                }
+
+                @Override
+                public Snapshot snapshot() {
+                    long captured = sum;
+                    return out -> new DataOutputStream(out).writeLong(captured);
+                }
+
+                @Override
+                public void restore(InputStream in) throws IOException {
+                    sum = new DataInputStream(in).readLong();
+                }
+            };
+        }
+
+        @Override
+        public Codec<Long> answers() {
+            return Codec.int64();
+        }
+
+        @Override
+        public C command(SplittableRandom random) {
+            return generator.apply(random);
+        }
+
+        @Override
+        public C query(SplittableRandom random) {
+            return generator.apply(random);
+        }
+
+        @Override
+        public boolean snapshotsAreCanonical() {
+            return true;
+        }
+    }
+
+    private static final Release<Add> FIRST =
+            new Release<>(Json.codec(Add.class), random -> new Add(random.nextInt(1, 9)), (at, add) -> add.amount());
+
+    private static Optional<Long> times(SplittableRandom random) {
+        return random.nextBoolean() ? Optional.of(3L) : Optional.empty();
+    }
+
+    private static void upgradeTo(Workload<?, ?> second) {
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            new Simulation(seed, SimulationConfig.DEFAULT, Workload.rollingUpgrade(FIRST, 1, second, 2)).run(5_000);
+        }
+    }
+
+    @Test
+    void aDeclaredFieldIsExecutedOnlyAfterEveryMemberIsUpgraded() {
+        Set<Integer> versionsWithField = new TreeSet<>();
+        upgradeTo(new Release<>(Json.codec(AddTimes.class), random -> new AddTimes(1, times(random)), (at, add) -> {
+            add.times().ifPresent(times -> versionsWithField.add(at));
+            return add.amount() * add.times().orElse(1L);
+        }));
+        assertThat(versionsWithField).containsExactly(2);
+    }
+
+    @Test
+    void theSimulationFindsAFieldWithoutSince() {
+        Release<Undeclared> second = new Release<>(
+                Json.codec(Undeclared.class), random -> new Undeclared(1, times(random)), (at, add) -> add.amount());
+        assertThatThrownBy(() -> upgradeTo(second))
+                .isInstanceOf(Violation.class)
+                .hasMessageContainingAll("\"times\"", "in the earlier release, version 1");
+    }
+
+    @Test
+    void theSimulationFindsABehaviourThatChangesBeforeTheVersionRises() {
+        upgradeTo(new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> at >= 2 ? 1 : add.amount()));
+        assertThatThrownBy(() -> upgradeTo(new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> 1)))
+                .isInstanceOf(Violation.class)
+                .hasMessageContaining("determinism");
+    }
+
+    @Test
+    void anUpgradeOnHostsIsRefused() {
+        SimulationConfig hosts = SimulationConfig.DEFAULT.withGroups(1, 2);
+        assertThatThrownBy(() -> new Simulation(1, hosts, Workload.rollingUpgrade(FIRST, 1, FIRST, 2)))
+                .hasMessageContaining("standalone nodes");
+    }
+}
