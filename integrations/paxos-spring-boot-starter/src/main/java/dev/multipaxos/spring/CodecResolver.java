@@ -1,8 +1,6 @@
 package dev.multipaxos.spring;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.StateMachine;
@@ -34,12 +32,13 @@ final class CodecResolver {
 
     private static <T> Codec<T> json(ResolvableType type) {
         if (type.toClass() == Bytes.class || type.toClass() == Object.class) {
-            throw new IllegalStateException("JSON cannot represent " + type + "; declare a Codec<" + type + "> bean");
+            throw new IllegalStateException(
+                    "JSON is not a suitable default for " + type + "; declare a Codec<" + type + "> bean");
         }
         return Json.codec(new TypeReference<T>() {
             @Override
             public Type getType() {
-                return resolve(type);
+                return resolve(type).getType();
             }
         });
     }
@@ -48,9 +47,11 @@ final class CodecResolver {
      * Replaces the type variables of generic base classes with their actual types. Jackson would treat an unresolved
      * variable as Object.
      */
-    private static JavaType resolve(ResolvableType type) {
-        JavaType[] arguments =
-                Stream.of(type.getGenerics()).map(CodecResolver::resolve).toArray(JavaType[]::new);
-        return TypeFactory.defaultInstance().constructParametricType(type.toClass(), arguments);
+    private static ResolvableType resolve(ResolvableType type) {
+        ResolvableType[] arguments =
+                Stream.of(type.getGenerics()).map(CodecResolver::resolve).toArray(ResolvableType[]::new);
+        return arguments.length == 0
+                ? ResolvableType.forClass(type.toClass())
+                : ResolvableType.forClassWithGenerics(type.toClass(), arguments);
     }
 }
