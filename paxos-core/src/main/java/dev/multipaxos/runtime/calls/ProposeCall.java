@@ -5,6 +5,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.wire.client.ClientMessage.Status;

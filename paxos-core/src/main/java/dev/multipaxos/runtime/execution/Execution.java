@@ -515,7 +515,7 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /** {@return why a version of the application cannot decode a command; null if it can} */
-    public static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload, int version) {
+    static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload, int version) {
         String why;
         // this may be an application thread, whose interrupt flag must be preserved
         boolean interrupted = InterruptFlag.clear();

@@ -1,10 +1,8 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.execution.Execution;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +45,7 @@ public record VersionRequirement(ClusterFeatureLevels levels, int version, Strin
         return new VersionRequirement(levels, accepted, refusal);
     }
 
-    boolean isMet() {
+    public boolean isMet() {
         return levels.now().version() >= version;
     }
 }
