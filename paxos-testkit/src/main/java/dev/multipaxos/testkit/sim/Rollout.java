@@ -69,8 +69,8 @@ final class Rollout {
     }
 
     /**
-     * {@return whether a caller's next command comes from the earlier release} A healed cluster gets only such commands,
-     * because it must execute them even if a lost node keeps the version from rising.
+     * {@return whether a caller's next command comes from the earlier release} A healed cluster gets only such
+     * commands, because it must execute them even if a lost node keeps the version from rising.
      */
     boolean isCommandOld(int caller) {
         return simulation.isCalm() || (caller <= nodes && !isUpgraded(caller)) || random.nextBoolean();

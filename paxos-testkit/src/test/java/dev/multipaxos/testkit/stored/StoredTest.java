@@ -8,6 +8,7 @@ import dev.multipaxos.testkit.sim.Fault;
 import dev.multipaxos.testkit.sim.Place;
 import dev.multipaxos.testkit.sim.Simulation;
 import dev.multipaxos.testkit.sim.SimulationConfig;
+import dev.multipaxos.testkit.sim.Workload;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -39,6 +40,11 @@ class StoredTest {
     void stores_resume_correctly_under_frequent_power_losses(ClusterSimulation cluster) {
         cluster.faults(Fault.KILL, Fault.POWER_LOSS, Fault.POWER_LOSS_OF_ALL, Fault.POWER_LOSS_AT_START);
         cluster.run(workload(true));
+    }
+
+    @ClusterTest(seeds = 3)
+    void a_later_release_takes_over_the_stores_of_the_earlier_one(ClusterSimulation cluster) {
+        cluster.run(Workload.rollingUpgrade(workload(true), 1, workload(true), 2));
     }
 
     /** Records which nodes have had a store, and counts how often such a node later finds its store missing. */
