@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.ToLongBiFunction;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("scaled")
 class RollingUpgradeTest {
     private static final int SEEDS = Integer.getInteger("upgrade.seeds", Boolean.getBoolean("test.quick") ? 3 : 8);
+    private static final int SEEDS_MAX = 100;
 
     record Add(long amount) {}
 
@@ -96,8 +98,9 @@ class RollingUpgradeTest {
         return random.nextBoolean() ? Optional.of(3L) : Optional.empty();
     }
 
-    private static void upgradeTo(Workload<?, ?> second) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+    /** Runs the usual seeds, and then more until the condition holds. A violation ends the search. */
+    private static void upgradeTo(Workload<?, ?> second, BooleanSupplier isDone) {
+        for (long seed = 1; seed <= SEEDS || (!isDone.getAsBoolean() && seed <= SEEDS_MAX); seed++) {
             new Simulation(seed, SimulationConfig.DEFAULT, Workload.rollingUpgrade(FIRST, 1, second, 2)).run(5_000);
         }
     }
@@ -105,10 +108,12 @@ class RollingUpgradeTest {
     @Test
     void aDeclaredFieldIsExecutedOnlyAfterEveryMemberIsUpgraded() {
         Set<Integer> versionsWithField = new TreeSet<>();
-        upgradeTo(new Release<>(Json.codec(AddTimes.class), random -> new AddTimes(1, times(random)), (at, add) -> {
-            add.times().ifPresent(times -> versionsWithField.add(at));
-            return add.amount() * add.times().orElse(1L);
-        }));
+        Release<AddTimes> second =
+                new Release<>(Json.codec(AddTimes.class), random -> new AddTimes(1, times(random)), (at, add) -> {
+                    add.times().ifPresent(times -> versionsWithField.add(at));
+                    return add.amount() * add.times().orElse(1L);
+                });
+        upgradeTo(second, () -> !versionsWithField.isEmpty());
         assertThat(versionsWithField).containsExactly(2);
     }
 
@@ -116,15 +121,18 @@ class RollingUpgradeTest {
     void theSimulationFindsAFieldWithoutSince() {
         Release<Undeclared> second = new Release<>(
                 Json.codec(Undeclared.class), random -> new Undeclared(1, times(random)), (at, add) -> add.amount());
-        assertThatThrownBy(() -> upgradeTo(second))
+        assertThatThrownBy(() -> upgradeTo(second, () -> false))
                 .isInstanceOf(Violation.class)
                 .hasMessageContainingAll("\"times\"", "in the earlier release, version 1");
     }
 
     @Test
     void theSimulationFindsABehaviourThatChangesBeforeTheVersionRises() {
-        upgradeTo(new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> at >= 2 ? 1 : add.amount()));
-        assertThatThrownBy(() -> upgradeTo(new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> 1)))
+        upgradeTo(
+                new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> at >= 2 ? 1 : add.amount()),
+                () -> true);
+        Release<Add> impatient = new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> 1);
+        assertThatThrownBy(() -> upgradeTo(impatient, () -> false))
                 .isInstanceOf(Violation.class)
                 .hasMessageContaining("determinism");
     }
