@@ -185,7 +185,9 @@ final class Reconfiguration {
                     && (proposer.answered() & 1L << seat) != 0
                     && (voter.storage() == 0 || members.storage(voter.node()) == voter.storage());
             long behind = isNew && answers ? learner.chosenUpTo() - catchUp.knownOf(seat) : 0;
-            if (isNew && (!answers || behind >= parameters.alpha())) {
+            // A node that has no slot yet may be waiting for a large snapshot, even if it lacks only a few slots.
+            boolean lags = behind >= parameters.alpha() || (behind > 0 && catchUp.knownOf(seat) == 0);
+            if (isNew && (!answers || lags)) {
                 return new Awaited(voter.node(), answers ? behind : 0);
             }
             ready |= answers ? 1L << seat : 0;

@@ -111,6 +111,23 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(1, 4);
     }
 
+    /** A short log says nothing about the size of the snapshot that the new member may be waiting for. */
+    @Test
+    void a_change_waits_for_a_new_member_that_has_no_state_however_short_the_log_is() {
+        Cluster cluster = cluster(8, 1, 2);
+        cluster.elect(1);
+        proposeSome(cluster, "import");
+        cluster.severed = flight -> flight.to() == 4 && flight.message() instanceof Message.CatchUpReply;
+        join(cluster, 4);
+        requestChange(cluster, change(cluster, 7, 1, 2, 4));
+        cluster.tickAll(4 * T);
+        assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(4, 3));
+
+        cluster.severed = flight -> false;
+        cluster.tickAll(4 * T);
+        assertThat(members(cluster, 4)).containsExactly(1, 2, 4);
+    }
+
     /**
      * Until the new members have stored the earlier slots, the only copies of those slots are on the disks of nodes 1
      * and 2.

@@ -148,7 +148,7 @@ final class MemberMutants {
                                 "Reconfiguration",
                                 "NEW_VOTER_TOO_FAR_BEHIND",
                                 "a node becomes a member while it is still far behind the log",
-                                "if (isNew && (!answers || behind >= parameters.alpha())) {",
+                                "if (isNew && (!answers || lags)) {",
                                 "if (isNew && !answers) {")
                         .foundBy("core.ReconfigurationTest.a_change_waits_for_a_new_member_that_lags_far_behind"),
                 core(
