@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +101,7 @@ final class Diagnosis {
             add(
                     Reason.JOINING,
                     "the " + noun + " is waiting for its cluster: "
-                            + status.membership().joining(),
+                            + status.membership().joining() + incomingSnapshot().orElse(""),
                     "It keeps trying. Do not delete the directories of other " + noun
                             + "s; docs/guide/bootstrap.md explains each cause");
         } else if (!awaited.isEmpty()) {
@@ -200,18 +201,21 @@ final class Diagnosis {
                     "Take a thread dump and inspect the stack of the thread paxos-" + status.node()
                             + (host == null ? "-apply" : "-catalog"));
         } else if (lag > LAG_MAX) {
-            add(Reason.LAGS, replica + " is " + lag + " slots behind other members" + catchUpProgress(), cause(lag));
+            add(
+                    Reason.LAGS,
+                    replica + " is " + lag + " slots behind other members"
+                            + incomingSnapshot().orElse(", and is catching up from them"),
+                    cause(lag));
         }
     }
 
-    /** Describes how the node is catching up. */
-    private String catchUpProgress() {
+    /** Describes the snapshot that the node is receiving, as the end of a sentence. */
+    private Optional<String> incomingSnapshot() {
         return status.snapshot().transfers().stream()
                 .filter(transfer -> transfer.to() == status.node())
                 .findFirst()
                 .map(transfer -> ", and is receiving a snapshot from node " + transfer.from() + " (" + transfer.bytes()
-                        + " of " + transfer.totalBytes() + " bytes)")
-                .orElse(", and is catching up from them");
+                        + " of " + transfer.totalBytes() + " bytes)");
     }
 
     /**

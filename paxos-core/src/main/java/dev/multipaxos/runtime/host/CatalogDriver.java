@@ -141,6 +141,10 @@ final class CatalogDriver implements PooledGroup {
             report(command);
         } else if (command instanceof CatalogCommand.Retire) {
             logRefusal(answer.refusal());
+            AutomaticJoin join = node.assembly().automaticMembership().join();
+            if (join != null) {
+                join.onRetirement(answer.refusal());
+            }
         } else if (command instanceof CatalogCommand.Announce) {
             isAnnouncing = false;
             checkRole();

@@ -47,6 +47,8 @@ public final class AutomaticJoin {
     private String refusal = "";
     private String logged = "";
     private long requestedNanos;
+    private boolean isCancelled; // whether this node has withdrawn the last request
+    private String retirementRefusal = "";
     private boolean servesWithoutVote;
     private boolean isOver;
     private volatile String progress = "";
@@ -119,7 +121,17 @@ public final class AutomaticJoin {
         }
         List<Integer> replaced = new ArrayList<>(replicas.beingReplaced(register));
         replaced.addAll(remainingPredecessors());
-        return replaced.isEmpty() ? "" : "the groups of the replaced hosts " + replaced + " are getting new replicas";
+        if (replaced.isEmpty()) {
+            return "";
+        }
+        return retirementRefusal.isEmpty()
+                ? "the groups of the replaced hosts " + replaced + " are getting new replicas"
+                : retirementRefusal;
+    }
+
+    /** Records why the catalog cannot move the groups of a replaced host; empty if it can. */
+    public void onRetirement(String refused) {
+        retirementRefusal = refused;
     }
 
     /** Called periodically. */
@@ -135,6 +147,7 @@ public final class AutomaticJoin {
                 // The leader runs an earlier library version. It would add this node without removing the member whose
                 // address this node has taken over.
                 call.cancel();
+                isCancelled = true;
             }
             report(leader.problem());
         } else {
@@ -150,9 +163,7 @@ public final class AutomaticJoin {
             if (standing == null) {
                 return "it is contacting the members";
             }
-            boolean hasCaughtUp = replica.knownUpTo() - replica.slotOut()
-                    < identity.founding().alpha();
-            servesWithoutVote |= hasCaughtUp && !standing.isExpected();
+            servesWithoutVote |= hasCaughtUp() && !standing.isExpected();
             if (!standing.reason().isEmpty()) {
                 log(standing.reason());
                 return standing.reason();
@@ -164,6 +175,13 @@ public final class AutomaticJoin {
         }
         String why = refusal.isEmpty() || reported.node() != 0 ? reported.why() : refusal;
         return why.isEmpty() ? "the membership change is in progress" : why;
+    }
+
+    /** Applies the test by which the leader decides that a new member has caught up. */
+    private boolean hasCaughtUp() {
+        long executed = replica.slotOut() - 1;
+        long behind = replica.knownUpTo() - executed;
+        return behind < identity.founding().alpha() && (executed > 0 || behind == 0);
     }
 
     /** Logs why this node has no vote. The health status does not show that once the node serves. */
@@ -184,6 +202,9 @@ public final class AutomaticJoin {
         ChangeCall last = call;
         if (last != null && (!last.isOver() || nowNanos - requestedNanos < RETRY_NANOS)) {
             return last;
+        } else if (isCancelled) {
+            isCancelled = false;
+            refusal = "";
         } else if (last != null) {
             refusal = last.future()
                     .handle((members, failure) -> failure == null ? "" : String.valueOf(failure.getMessage()))

@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -96,7 +97,12 @@ public final class AutomaticMembership {
                         parts.connected(),
                         list,
                         history,
-                        new IdAssigner(changes, parts.metadata(), this::readMembers, clock))::respond);
+                        new IdAssigner(
+                                identity.group() == BootstrapConfig.CATALOG,
+                                changes,
+                                parts.metadata(),
+                                this::readMembers,
+                                clock))::respond);
     }
 
     private CompletableFuture<Register> readMembers(long deadlineNanos) {

@@ -7,16 +7,20 @@ import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.MetadataUpdate;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Assigns ids to new nodes. A new id comes from a counter in the log. A process in a crash loop asks again at each
- * start, so the leader gives it the same id until that id has belonged to a member. Owned by the event loop.
+ * start, so the leader gives it the same id until that id has belonged to a member. Hosts have few ids. Once
+ * half of them are used, a new host gets the id of an earlier process that has left without becoming a member. Owned by
+ * the event loop.
  */
 final class IdAssigner {
     /** This timeout is shorter than the timeout of the requesting node's transport. */
@@ -24,19 +28,26 @@ final class IdAssigner {
 
     private static final int ADDRESSES_MAX = 1_024;
 
+    /** Ids are not recycled below this one, because a stopped process may come back with the id in its directory. */
+    private static final int SCARCE_FROM = HostEntry.ID_MAX / 2;
+
+    private final boolean isHost;
     private final MemberChanges changes;
     private final MetadataProposer proposer;
     private final LongFunction<CompletableFuture<Register>> readMembers;
     private final TurnClock clock;
     // The last id of each address. A node that fails before it connects to the members leaves no other trace.
     private final Map<String, Integer> assigned = new ConcurrentHashMap<>();
+    private int lastSpare;
 
     /** {@code readMembers} makes a linearizable read of the membership, with the given deadline. */
     IdAssigner(
+            boolean isHost,
             MemberChanges changes,
             MetadataProposer proposer,
             LongFunction<CompletableFuture<Register>> readMembers,
             TurnClock clock) {
+        this.isHost = isHost;
         this.changes = changes;
         this.proposer = proposer;
         this.readMembers = readMembers;
@@ -63,7 +74,10 @@ final class IdAssigner {
             }
             MetadataUpdate next =
                     new MetadataUpdate(MetadataUpdate.Kind.ASSIGN_ID, "", 0, 0, 0, ClusterJoin.free(view) - 1L);
-            return proposer.propose(next, deadlineNanos).thenApply(id -> {
+            int spare = isHost ? nextSpareId(view) : 0;
+            return proposer.propose(next, deadlineNanos).thenApply(fresh -> {
+                int id = fresh >= SCARCE_FROM && spare != 0 ? spare : fresh;
+                assigned.values().remove(id);
                 assigned.put(plain, id);
                 return id;
             });
@@ -77,6 +91,18 @@ final class IdAssigner {
             }
             return unused;
         });
+    }
+
+    /** {@return the next id, in rotation, that no member has ever had and no known process has; 0 if there is none} */
+    private int nextSpareId(ClientMessage.Description view) {
+        Set<Integer> known = view.contacts().stream().map(Contact::node).collect(Collectors.toSet());
+        for (int left = SCARCE_FROM; left > 0; left--) {
+            lastSpare = lastSpare % (SCARCE_FROM - 1) + 1;
+            if (!known.contains(lastSpare) && !view.register().named().containsAll(lastSpare, lastSpare)) {
+                return lastSpare;
+            }
+        }
+        return 0;
     }
 
     private static IllegalStateException stillJoining(int node) {

@@ -111,8 +111,7 @@ public final class ClusterDiscovery {
         String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group())
                 + " at " + listed + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes()
                 + ", frameBytes " + limits.frameBytes()
-                // A difference in this text keeps the other nodes from bootstrapping too, whatever their version.
-                + (join.allowsBootstrap() ? "" : ", allowBootstrap(false)");
+                + (join.allowsBootstrap() ? "" : DiscoveryRules.NO_BOOTSTRAP);
         this.self = new DiscoveryResponse.Empty(
                 join.cluster(),
                 Address.plain(join.address()),
@@ -207,12 +206,7 @@ public final class ClusterDiscovery {
             isInRound = false;
             roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - begunNanos) / 20);
         }
-        if (decision instanceof DiscoveryRules.Bootstrap first
-                && first.isFirst()
-                && !settings.join().allowsBootstrap()) {
-            reason = "all listed directories are empty, and allowBootstrap(false) forbids a new cluster. Check that"
-                    + " the volumes are mounted, and that " + directory + " is the right one";
-        } else if (decision instanceof DiscoveryRules.Wait wait) {
+        if (decision instanceof DiscoveryRules.Wait wait) {
             reason = wait.reason();
         } else if (decision instanceof DiscoveryRules.Join join) {
             if (self.certifiedNode() != 0) {

@@ -21,12 +21,19 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Decides from one round of responses whether a node with an empty directory bootstraps, joins or waits.
  * {@code docs/decisions/0065} gives the reasons, and {@code docs/tla/Bootstrap.tla} models the rule for bootstrapping.
  */
 final class DiscoveryRules {
+    /**
+     * Ends the settings of a node that forbids a bootstrap. Earlier versions do not know this text, but they do not
+     * bootstrap with a node whose settings differ from their own.
+     */
+    static final String NO_BOOTSTRAP = ", allowBootstrap(false)";
+
     sealed interface Decision {}
 
     /** The node becomes an initial member. {@code isFirst} is true if no other node has done so yet. */
@@ -117,6 +124,15 @@ final class DiscoveryRules {
     }
 
     private Decision bootstrapNew() {
+        List<String> forbidding = Stream.concat(Stream.of(self), empty.values().stream())
+                .filter(node -> node.settings().endsWith(NO_BOOTSTRAP))
+                .map(Empty::address)
+                .toList();
+        if (!forbidding.isEmpty()) {
+            problems.add(0, "Check the volumes and the data paths, and start the members that have data");
+            return new Wait("no node that responds has data, and allowBootstrap(false) forbids a new cluster at "
+                    + forbidding + ". " + String.join("; ", problems));
+        }
         empty.forEach((address, node) -> {
             if (!node.settings().equals(self.settings())) {
                 problems.add(address + " is configured with " + PeerText.oneLine(node.settings())

@@ -27,6 +27,7 @@ final class AddressNetwork implements TimeSource {
     private final long latencyNanos;
     private final Map<String, Endpoint> bound = new LinkedHashMap<>();
     private final ArrayDeque<Delivery> inFlight = new ArrayDeque<>();
+    boolean dropsBulk;
     private long nowNanos;
     private long lastConnection;
 
@@ -155,7 +156,7 @@ final class AddressNetwork implements TimeSource {
 
         @Override
         public boolean sendBulk(int node, Bytes head, Bytes body) {
-            return carry(node, SimulatedTransport.frame(head, body), true);
+            return dropsBulk || carry(node, SimulatedTransport.frame(head, body), true);
         }
 
         private boolean carry(int node, Bytes frame, boolean isBulk) {

@@ -82,6 +82,10 @@ final class AutomaticCluster {
         healthy = List.copyOf(processes);
     }
 
+    void dropSnapshots(boolean drops) {
+        network.dropsBulk = drops;
+    }
+
     void note(String event) {
         history.add(network.nanoTime() / 1_000_000 + " ms: " + event);
     }

@@ -9,6 +9,7 @@ import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import dev.multipaxos.testkit.sim.AutomaticProcess.Config;
+import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -256,6 +257,42 @@ class AutomaticMembershipTest {
         }
     }
 
+    @Test
+    void hosts_get_the_ids_of_processes_that_never_voted_when_ids_are_scarce() {
+        AutomaticCluster cluster = cluster(Kind.HOSTS, 3);
+        List<AutomaticProcess> all = cluster.bootstrap(false);
+        // New ids are higher than all known ones, so this has the effect of thousands of jobs.
+        all.forEach(host ->
+                host.host().catalogNode().assembly().addresses().learn(new Contact(HostEntry.ID_MAX, "last:1", 1)));
+
+        AutomaticProcess job = cluster.start(cluster.machine(0, false).at("job:1"));
+        all.set(2, cluster.restart(all.get(2), all.get(2).config.wiped()));
+
+        cluster.awaitWhole(all);
+        cluster.await("the job is ready", SHORTLY, job::isReady);
+        assertThat(List.of(job.id(), all.get(2).id())).containsExactlyInAnyOrder(4, 5);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Kind.class)
+    void a_new_member_is_not_ready_before_its_snapshot_has_arrived(Kind kind) {
+        AutomaticCluster cluster = cluster(kind, 3);
+        List<AutomaticProcess> all = cluster.bootstrap(false);
+        for (int commands = 0; commands < 5; commands++) {
+            List<CompletableFuture<Long>> batch =
+                    Stream.generate(all.get(0)::increment).limit(2_000).toList();
+            batch.forEach(cluster::await);
+        }
+        cluster.pass(Duration.ofSeconds(2));
+        cluster.dropSnapshots(true);
+
+        all.set(2, cluster.restart(all.get(2), all.get(2).config.wiped()));
+        assertThat(cluster.within(Duration.ofSeconds(5), all.get(2)::isReady)).isFalse();
+
+        cluster.dropSnapshots(false);
+        cluster.awaitWhole(all);
+    }
+
     @ParameterizedTest
     @EnumSource(Kind.class)
     void a_volume_that_is_mounted_late_is_found_before_a_second_cluster_forms(Kind kind) {
@@ -283,7 +320,7 @@ class AutomaticMembershipTest {
         AutomaticProcess allowing = empty.start(empty.machine(0, false));
         AutomaticProcess forbidding = empty.start(empty.machine(1, false).withoutBootstrap());
         empty.pass(SHORTLY);
-        assertThat(allowing.toString()).contains("waits", "allowBootstrap(false)");
+        assertThat(allowing.toString()).contains("allowBootstrap(false) forbids a new cluster at [m1:1]");
         assertThat(forbidding.hasId()).isFalse();
         AutomaticProcess alike = empty.restart(allowing, allowing.config.withoutBootstrap());
         empty.pass(SHORTLY);

@@ -45,8 +45,10 @@ final class AutomaticProcess {
     static final Duration DEADLINE = Duration.ofSeconds(10);
 
     private static final Limits LIMITS = Limits.defaults().withAlpha(16).withRing(64);
-    private static final Retention TRIMS_OFTEN =
-            Retention.defaults().withSnapshotEveryBytes(16 << 10).withKeepBytes(0);
+    private static final Retention TRIMS_OFTEN = Retention.defaults()
+            .withSnapshotEveryBytes(16 << 10)
+            .withKeepBytes(0)
+            .withUnverifiedSnapshotLogBytes(0);
 
     /** What an operator configures. */
     record Config(String address, List<String> list, String zone, SimulatedDisk disk, boolean allowsBootstrap) {
