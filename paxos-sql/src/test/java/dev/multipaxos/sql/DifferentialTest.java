@@ -26,7 +26,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,11 +39,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * each member's schema, rows, rowids and sequences.
  *
  * <p>{@code -Dsql.seeds=N} runs N seeds, starting at {@code -Dsql.first=F}. A seed determines the schema, the
- * transactions and the faults, but not how threads interleave. The test with one caller is fully repeatable.
+ * transactions and the faults, but not how threads interleave. The tests with one caller are fully repeatable.
  */
-@Tag("slow")
 class DifferentialTest {
     private static final int SERIAL_TRANSACTIONS = 150;
+    private static final int CONFLICT_SCHEMAS = 20;
     private static final int COMMITS_PER_STEP = 8;
 
     private final Queue<Observation> observations = new ConcurrentLinkedQueue<>();
@@ -59,23 +61,46 @@ class DifferentialTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    void conflicts_remove_the_same_rows_as_in_plain_sqlite(long seed, @TempDir Path directory) throws SQLException {
+        RandomConflicts conflicts = new RandomConflicts(new SplittableRandom(seed));
+        compare(
+                seed,
+                directory,
+                Stream.generate(conflicts::round)
+                        .limit(CONFLICT_SCHEMAS)
+                        .flatMap(List::stream)
+                        .toList());
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    @Tag("slow")
     void one_caller_sees_the_outcomes_and_tables_of_plain_sqlite(long seed, @TempDir Path directory)
             throws SQLException {
         SplittableRandom random = new SplittableRandom(seed);
+        compare(
+                seed,
+                directory,
+                IntStream.rangeClosed(0, SERIAL_TRANSACTIONS)
+                        .mapToObj(id -> id == 0 ? TransactionPlan.schema(random) : TransactionPlan.random(id, random))
+                        .toList());
+    }
+
+    private static void compare(long seed, Path directory, List<TransactionPlan> plans) throws SQLException {
         try (SqlDatabase member = SqlDatabase.builder(directory)
                         .member(1, Membership.of("1=local:1"))
                         .node(node -> node.storage(new MemoryStorage()).transport(new LocalNetwork(seed).transport(1)))
                         .start();
                 ReferenceDatabase reference = new ReferenceDatabase()) {
             List<String> contents = List.of();
-            for (int id = 0; id <= SERIAL_TRANSACTIONS; id++) {
-                TransactionPlan plan = id == 0 ? TransactionPlan.schema(random) : TransactionPlan.random(id, random);
+            for (TransactionPlan plan : plans) {
                 Observation seen = PlanRunner.run(plan, member);
                 String context = "seed %d: %s%nafter%n  %s%n".formatted(seed, plan, String.join("\n  ", contents));
+                assertThat(member.node().status().failure()).as(context).isNull();
                 if (seen.end() != End.ABORTED) {
                     assertThat(seen.outcomes()).as(context).containsExactlyElementsOf(reference.run(plan));
                 }
-                if (seen.isAcknowledged()) {
+                if (seen.end() == End.COMPLETE) {
                     contents = reference.contents();
                     assertThat(ReferenceDatabase.contents(member)).as(context).containsExactlyElementsOf(contents);
                 }
@@ -86,6 +111,7 @@ class DifferentialTest {
     /** Every third seed uses TCP, and adds two remote callers. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void concurrent_callers_are_strictly_serializable_while_members_fail(long seed, @TempDir Path directory)
             throws IOException, SQLException {
         SplittableRandom random = new SplittableRandom(seed);

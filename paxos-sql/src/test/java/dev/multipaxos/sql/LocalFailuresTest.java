@@ -80,9 +80,13 @@ class LocalFailuresTest {
 
     /** Returns the next batch, with a statement that this SQLite rejects. */
     private Batch.Builder unknownSyntax() throws IOException {
+        return batchWith("CREATE NOVEL INDEX j ON t(v)");
+    }
+
+    private Batch.Builder batchWith(String statement) throws IOException {
         ByteArrayOutputStream effects = new ByteArrayOutputStream();
         Effect.newBuilder().setStatement("CREATE INDEX i ON t(v)").build().writeDelimitedTo(effects);
-        Effect.newBuilder().setStatement("CREATE NOVEL INDEX j ON t(v)").build().writeDelimitedTo(effects);
+        Effect.newBuilder().setStatement(statement).build().writeDelimitedTo(effects);
         return lastBatch().toBuilder()
                 .setBase(lastBatch().getBase() + 1)
                 .setEffects(ByteString.copyFrom(effects.toByteArray()));
@@ -117,6 +121,29 @@ class LocalFailuresTest {
             assertThat(member.query("SELECT * FROM sqlite_schema WHERE name = 'i'"))
                     .isEmpty();
             assertThat(member.update("INSERT INTO t VALUES(1, 1)")).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void an_unknown_function_stops_no_member_with_the_sqlite_version_of_the_leader(@TempDir Path directory)
+            throws IOException {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", TABLE);
+            Answer answer = member.append(Request.newBuilder()
+                    .setBatch(batchWith("CREATE INDEX j ON t(novel(v))"))
+                    .build());
+            assertThat(answer.getRefused()).contains("no such function");
+            assertThat(member.update("INSERT INTO t VALUES(1, 1)")).isEqualTo(1);
+        }
+    }
+
+    /** The logs of earlier versions continue from the state without such a batch. */
+    @Test
+    void a_row_that_earlier_versions_have_rejected_is_still_rejected(@TempDir Path directory) throws IOException {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", "CREATE TABLE t(v NOT NULL DEFAULT (abs((1, 2))))");
+            assertThatThrownBy(() -> member.update("INSERT INTO t VALUES(1)"))
+                    .hasMessageContaining("the members cannot apply the transaction: row value misused");
         }
     }
 

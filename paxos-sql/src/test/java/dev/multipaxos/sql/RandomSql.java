@@ -50,7 +50,7 @@ final class RandomSql {
         parts.add("a " + pick("INTEGER", "", "NUMERIC") + (oneIn(3) ? "" : references(number)));
         parts.add("b TEXT" + pick("", " COLLATE NOCASE", " COLLATE RTRIM") + maybe(3, " UNIQUE" + onConflict()));
         parts.add("c " + pick("INTEGER", "REAL", "TEXT", "BLOB")
-                + maybe(3, " NOT NULL" + onConflict() + " DEFAULT " + pick("2", "'3'", "(1 + 1)"))
+                + maybe(3, " NOT NULL" + onConflict() + " DEFAULT " + pick("2", "'3'", "(random() * 0 + 2)"))
                 + maybe(5, " CHECK(c IS NOT 4)"));
         if (oneIn(3)) {
             parts.add("g AS (" + pick("c + 1", "lower(b)", "a || b", "id % 5") + ") " + pick("STORED", "VIRTUAL")

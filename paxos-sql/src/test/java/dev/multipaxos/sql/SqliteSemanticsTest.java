@@ -82,6 +82,44 @@ class SqliteSemanticsTest {
                         INSERT INTO parent VALUES(1), (2), (3); INSERT INTO child VALUES(1), (2);
                         REPLACE INTO parent VALUES(1);
                         DROP TABLE parent"""),
+                Named.of("REPLACE deletes rows that conflict with a default, or with a BEFORE trigger's change", """
+                        CREATE TABLE daily(id INTEGER PRIMARY KEY, day NOT NULL DEFAULT (length(CURRENT_DATE)) UNIQUE);
+                        INSERT INTO daily(id) VALUES(1);
+                        BEGIN; REPLACE INTO daily VALUES(2, NULL); UPDATE daily SET day = day + 1; COMMIT;
+                        CREATE TABLE listed(id INTEGER PRIMARY KEY, list, place, UNIQUE(list, place));
+                        INSERT INTO listed VALUES(1, 'b', 0), (2, 'a', 5);
+                        CREATE TRIGGER to_top BEFORE UPDATE OF list ON listed BEGIN
+                          UPDATE listed SET place = 0 WHERE id = old.id;
+                        END;
+                        BEGIN; UPDATE OR REPLACE listed SET list = 'b' WHERE id = 2; UPDATE listed SET place = 9; COMMIT"""),
+                Named.of("a foreign key action prevents the write for which REPLACE has deleted a row", """
+                        CREATE TABLE node(id INTEGER PRIMARY KEY, name UNIQUE, up REFERENCES node ON DELETE CASCADE);
+                        INSERT INTO node VALUES(1, 'a', NULL), (2, 'b', 1), (3, 'c', NULL), (4, 'd', NULL);
+                        UPDATE OR REPLACE node SET name = 'a' WHERE id = 2;
+                        CREATE TABLE leaf(id REFERENCES node ON DELETE CASCADE);
+                        CREATE TRIGGER stop_leaf AFTER DELETE ON leaf BEGIN SELECT RAISE(FAIL, 'stop'); END;
+                        INSERT INTO leaf VALUES(3);
+                        BEGIN;
+                        REPLACE INTO node VALUES(last_insert_rowid() + 10, changes(), NULL), (6, 'c', NULL);
+                        COMMIT;
+                        CREATE TABLE code(k NOT NULL DEFAULT 'new' PRIMARY KEY) WITHOUT ROWID;
+                        CREATE TABLE coded(k REFERENCES code ON UPDATE CASCADE);
+                        CREATE TRIGGER stop_coded AFTER UPDATE ON coded BEGIN SELECT RAISE(FAIL, 'stop'); END;
+                        INSERT INTO code VALUES('old'); INSERT INTO coded VALUES('old');
+                        UPDATE OR REPLACE code SET k = NULL"""),
+                Named.of("defaults that name unknown functions, beside defaults that older rows depend on", """
+                        CREATE TABLE note(id INTEGER PRIMARY KEY, created NOT NULL DEFAULT (now()));
+                        INSERT INTO note VALUES(1, 'a'), (2, 'b');
+                        INSERT INTO note(id) VALUES(3);
+                        ALTER TABLE note ADD COLUMN late NOT NULL DEFAULT (CAST(-(7) AS VARCHAR(9)));
+                        ALTER TABLE note ADD COLUMN sorted DEFAULT ('a' COLLATE NOCASE);
+                        CREATE INDEX note_late ON note(late);
+                        UPDATE note SET late = 8 WHERE id = 1;
+                        DELETE FROM note WHERE id = 2;
+                        CREATE TABLE keyed(k DEFAULT ("uuid"()) PRIMARY KEY) WITHOUT ROWID;
+                        INSERT INTO keyed VALUES(1);
+                        ALTER TABLE keyed RENAME COLUMN k TO id;
+                        UPDATE keyed SET id = 2"""),
                 Named.of("changes() in a trigger counts the trigger's own statements", """
                         CREATE TABLE visit(page);
                         CREATE TABLE hits(page, n);

@@ -29,12 +29,27 @@ final class Catalog {
         boolean isOfSqlite() {
             return SqlText.folded(name).startsWith("sqlite_");
         }
+
+        /** {@return whether the definition contains a text in any letter case} The text must be in lower case. */
+        boolean mentions(String text) {
+            return sql != null && SqlText.folded(sql).contains(text);
+        }
+
+        /** {@return whether the definition may resolve a conflict with REPLACE} */
+        boolean replaces() {
+            return mentions("replace")
+                    && SqlText.statements(Objects.requireNonNull(sql)).stream().anyMatch(ParsedStatement::replaces);
+        }
     }
 
     private final List<Entry> entries = new ArrayList<>();
     private final boolean hasSequences;
     private final boolean hasDeferredKeys;
+    private final boolean hasForeignKeys;
+    private final boolean hasReplacingTable;
+    private final boolean hasReplacingTrigger;
     private final boolean countsChanges;
+    private @Nullable Boolean hasFailClause;
     private @Nullable Boolean isVolatile;
 
     Catalog(StatementCache statements) throws SQLException {
@@ -51,9 +66,10 @@ final class Catalog {
         countsChanges =
                 entries.stream().anyMatch(entry -> entry.sql() != null && ParsedStatement.countsChanges(entry.sql()));
         hasSequences = hasTable("sqlite_sequence");
-        hasDeferredKeys = entries.stream()
-                .anyMatch(entry ->
-                        entry.sql() != null && SqlText.folded(entry.sql()).contains("deferred"));
+        hasDeferredKeys = entries.stream().anyMatch(entry -> entry.mentions("deferred"));
+        hasForeignKeys = entries.stream().anyMatch(entry -> entry.mentions("references"));
+        hasReplacingTable = entries.stream().anyMatch(entry -> entry.type().equals("table") && entry.replaces());
+        hasReplacingTrigger = entries.stream().anyMatch(entry -> entry.type().equals("trigger") && entry.replaces());
     }
 
     private static String text(Cell cell) {
@@ -80,10 +96,25 @@ final class Catalog {
 
     /** {@return whether a trigger or constraint can stop a statement without undoing it} */
     boolean hasFailClause() {
-        return entries.stream()
-                .flatMap(entry -> SqlText.statements(Objects.requireNonNullElse(entry.sql(), "")).stream())
-                .flatMap(text -> text.tokens().stream())
-                .anyMatch(token -> token.is("FAIL"));
+        if (hasFailClause == null) {
+            hasFailClause = entries.stream()
+                    .flatMap(entry -> SqlText.statements(Objects.requireNonNullElse(entry.sql(), "")).stream())
+                    .anyMatch(text -> text.has("FAIL"));
+        }
+        return hasFailClause;
+    }
+
+    boolean hasReplacingTable() {
+        return hasReplacingTable;
+    }
+
+    boolean hasReplacingTrigger() {
+        return hasReplacingTrigger;
+    }
+
+    /** {@return whether a table may have a foreign key} */
+    boolean hasForeignKeys() {
+        return hasForeignKeys;
     }
 
     /** {@return whether a foreign key may be deferred} */

@@ -1,12 +1,14 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.effects.CaptureTriggers.Stage;
+import java.util.HashSet;
+import java.util.Objects;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
-import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.text.SqlText;
 import java.sql.SQLException;
@@ -32,29 +34,53 @@ final class ChangeTracker {
     private static final long BYTES_TO_FLUSH = 1 << 20;
     private static final int ROWID_BYTES = 16; // allows for the growth of the array
     private static final int KEY_BYTES = 120; // the heap overhead of an encoded key
+    private static final Stage[] STAGES = Stage.values();
 
     private final StatementCache statements;
     private final List<Tracked> byId = new ArrayList<>();
     private final Map<String, Tracked> byDefinition = new HashMap<>();
     private final List<Tracked> changed = new ArrayList<>();
+    private final List<Tracked> replacing = new ArrayList<>(); // where the running statement may have used REPLACE
     private long bytes;
+    private long statement; // the number of the running statement
+    private boolean replacesAnywhere; // whether that statement may use REPLACE in any table
 
     /** One definition of a table, and its keys that have changed since the last flush. */
     private static final class Tracked {
         final TableShape shape;
         final Map<String, String> triggers;
         final boolean isSequenced;
-        final @Nullable String versions; // the temporary table of row versions; see CaptureTriggers
+        final boolean hasReplaceClause;
+        final Set<String> parents = new HashSet<>(); // the tables whose foreign key actions change this one; folded
+        final @Nullable RowVersions versions; // null without a unique index
         long[] rowids = new long[0];
         int rowidCount;
         Set<ByteString> keys = Set.of();
         boolean isChanged;
+        long changedBy; // the last statement that has reported a row
+        long replacedBy; // the last statement that has put this table into the list `replacing`
 
-        Tracked(TableShape shape, Map<String, String> triggers, boolean isSequenced, @Nullable String versions) {
-            this.versions = versions;
-            this.shape = shape;
-            this.triggers = triggers;
-            this.isSequenced = isSequenced;
+        // The writes that the statement `replacedBy` has started and not completed.
+        long openInserts;
+        long openUpdates;
+        boolean isInterrupted;
+
+        Tracked(StatementCache statements, Catalog.Entry table, int id) throws SQLException {
+            Cell name = Cells.of(table.name());
+            boolean hasUniqueIndex = statements
+                    .value("SELECT 1 FROM temp.pragma_index_list(?, 'main') WHERE \"unique\"", name)
+                    .hasInteger();
+            shape = new TableShape(statements, table.name());
+            triggers = CaptureTriggers.of(shape, id, hasUniqueIndex);
+            versions = hasUniqueIndex ? new RowVersions(statements, shape, id) : null;
+            isSequenced = table.mentions("autoincrement");
+            hasReplaceClause = table.replaces();
+            for (Row parent : statements.rows(
+                    "SELECT \"table\" FROM temp.pragma_foreign_key_list(?, 'main')"
+                            + " WHERE on_update <> 'NO ACTION' OR on_delete <> 'NO ACTION'",
+                    name)) {
+                parents.add(SqlText.folded(parent.getCells(0).getText()));
+            }
         }
     }
 
@@ -67,6 +93,16 @@ final class ChangeTracker {
             }
         });
         Function.create(statements.connection(), CaptureTriggers.MARK_KEY, new KeyFunction());
+        Function.create(statements.connection(), CaptureTriggers.MARK_STAGE, new Function() {
+            @Override
+            protected void xFunc() throws SQLException {
+                Tracked table = byId.get(value_int(0));
+                if (replacesAnywhere || table.hasReplaceClause) {
+                    onStage(table, STAGES[value_int(1)]);
+                    result(1);
+                }
+            }
+        });
     }
 
     private final class KeyFunction extends Function {
@@ -85,11 +121,9 @@ final class ChangeTracker {
                         });
             }
             if (value_int(1) == 1) {
-                ByteString encoded = key.build().toByteString();
+                Row complete = key.build();
                 key.clear();
-                Tracked table = marked(value_int(0), 0);
-                table.keys = table.keys.isEmpty() ? new LinkedHashSet<>() : table.keys;
-                bytes += table.keys.add(encoded) ? KEY_BYTES + encoded.size() : 0;
+                markKey(marked(value_int(0), 0), complete);
             }
         }
     }
@@ -100,11 +134,22 @@ final class ChangeTracker {
             throw new SQLException("too many changed rows");
         }
         Tracked table = byId.get(id);
+        table.changedBy = statement;
+        markChanged(table);
+        return table;
+    }
+
+    private void markChanged(Tracked table) {
         if (!table.isChanged) {
             table.isChanged = true;
             changed.add(table);
         }
-        return table;
+    }
+
+    private void markKey(Tracked table, Row key) {
+        ByteString encoded = key.toByteString();
+        table.keys = table.keys.isEmpty() ? new LinkedHashSet<>() : table.keys;
+        bytes += table.keys.add(encoded) ? KEY_BYTES + encoded.size() : 0;
     }
 
     private static void markRowid(Tracked table, long rowid) {
@@ -112,6 +157,65 @@ final class ChangeTracker {
             table.rowids = Arrays.copyOf(table.rowids, table.rowidCount + table.rowidCount / 2 + 8);
         }
         table.rowids[table.rowidCount++] = rowid;
+    }
+
+    /**
+     * Prepares for a statement that may change rows.
+     *
+     * @param replacesAnywhere whether REPLACE may apply even to tables whose definitions do not ask for it
+     */
+    void beginStatement(boolean replacesAnywhere) {
+        this.replacesAnywhere = replacesAnywhere;
+        statement++;
+        replacing.clear();
+    }
+
+    private void onStage(Tracked table, Stage stage) {
+        if (table.replacedBy != statement) {
+            table.replacedBy = statement;
+            table.openInserts = 0;
+            table.openUpdates = 0;
+            replacing.add(table);
+        }
+        switch (stage) {
+            case BEFORE_INSERT -> table.openInserts++;
+            case BEFORE_UPDATE -> table.openUpdates++;
+            case AFTER_INSERT -> table.openInserts--;
+            case AFTER_UPDATE -> table.openUpdates--;
+        }
+        if (stage == Stage.AFTER_INSERT || stage == Stage.AFTER_UPDATE) {
+            Objects.requireNonNull(table.versions).onAdded();
+            markChanged(table);
+        }
+    }
+
+    /**
+     * {@return whether a foreign key action may have interrupted a write of the last statement, after REPLACE had
+     * deleted rows} A table that is already {@linkplain #copyInterruptedTables copied} does not count.
+     *
+     * @param failed whether the statement has failed. Only a failure can interrupt an insert
+     */
+    boolean hasInterruptedWrite(boolean failed) {
+        boolean any = false;
+        for (Tracked table : replacing) {
+            table.isInterrupted = (table.openUpdates > 0 || (failed && table.openInserts > 0))
+                    && !Objects.requireNonNull(table.versions).hasWholeTable()
+                    && changed.stream()
+                            .anyMatch(child -> child.changedBy == statement
+                                    && child.parents.contains(SqlText.folded(table.shape.name())));
+            any |= table.isInterrupted;
+        }
+        return any;
+    }
+
+    /** Copies the tables that {@link #hasInterruptedWrite} has found. The next flush compares them with the copies. */
+    void copyInterruptedTables() throws SQLException {
+        for (Tracked table : replacing) {
+            if (table.isInterrupted) {
+                Objects.requireNonNull(table.versions).addWholeTable();
+                markChanged(table);
+            }
+        }
     }
 
     /** {@return whether one statement has changed more rows than the heap can track} */
@@ -129,8 +233,7 @@ final class ChangeTracker {
         for (Tracked table : tables(catalog)) {
             missing.putAll(table.triggers);
             if (table.versions != null) {
-                statements.runOnce("CREATE TEMP TABLE IF NOT EXISTS " + table.versions + "("
-                        + String.join(",", table.shape.columns()) + ")");
+                table.versions.create();
             }
         }
         for (Row row : statements.rows("SELECT name FROM temp.sqlite_schema WHERE type = 'trigger'")) {
@@ -170,12 +273,7 @@ final class ChangeTracker {
                 String definition = entry.sql() + indexes.get(SqlText.folded(entry.name()));
                 Tracked table = byDefinition.get(definition);
                 if (table == null) {
-                    TableShape shape = new TableShape(statements, entry.name());
-                    table = new Tracked(
-                            shape,
-                            CaptureTriggers.of(statements, shape, byId.size()),
-                            SqlText.folded(definition).contains("autoincrement"),
-                            CaptureTriggers.versionsTable(statements, shape, byId.size()));
+                    table = new Tracked(statements, entry, byId.size());
                     byId.add(table);
                     byDefinition.put(definition, table);
                 }
@@ -189,24 +287,8 @@ final class ChangeTracker {
     void markAll(Catalog catalog, String name) throws SQLException {
         for (Tracked table : tables(catalog)) {
             if (SqlText.folded(table.shape.name()).equals(name)) {
-                String marks = CaptureTriggers.markAll(statements, table.shape, byId.indexOf(table));
-                forEachRow(marks, row -> {});
+                statements.run(CaptureTriggers.markAll(table.shape, byId.indexOf(table)));
             }
-        }
-    }
-
-    private interface RowAction {
-        void accept(Row row) throws SQLException;
-    }
-
-    private void forEachRow(String query, RowAction action) throws SQLException {
-        Prepared rows = statements.get(query);
-        try {
-            for (boolean more = rows.start(List.of()); more; more = rows.next()) {
-                action.accept(rows.row());
-            }
-        } finally {
-            rows.reset();
         }
     }
 
@@ -215,7 +297,9 @@ final class ChangeTracker {
         for (Iterator<Tracked> tables = changed.iterator(); tables.hasNext(); ) {
             Tracked table = tables.next();
             if (SqlText.folded(table.shape.name()).equals(name)) {
-                clearVersions(table);
+                if (table.versions != null) {
+                    table.versions.discard();
+                }
                 clear(table);
                 tables.remove();
             }
@@ -234,7 +318,9 @@ final class ChangeTracker {
         for (Tracked table : changed) {
             sequenced |= table.isSequenced;
             log.append(Effect.newBuilder().setTable(table.shape.name()).build());
-            appendEarlierVersions(table, log);
+            if (table.versions != null) {
+                table.versions.flush(log, key -> mark(table, key));
+            }
             Arrays.sort(table.rowids, 0, table.rowidCount);
             for (int i = 0; i < table.rowidCount; i++) {
                 if (i == 0 || table.rowids[i] != table.rowids[i - 1]) {
@@ -249,21 +335,11 @@ final class ChangeTracker {
         return sequenced;
     }
 
-    private void appendEarlierVersions(Tracked table, EffectLog log) throws SQLException {
-        if (table.versions != null) {
-            forEachRow("SELECT * FROM temp." + table.versions, version -> {
-                List<Cell> key = table.shape.keyOf(version);
-                if (!version.equals(statements.get(table.shape.select(key)).first(key))) {
-                    log.append(Effect.newBuilder().setPut(version).build());
-                }
-            });
-            clearVersions(table);
-        }
-    }
-
-    private void clearVersions(Tracked table) throws SQLException {
-        if (table.versions != null) {
-            statements.run("DELETE FROM temp." + table.versions);
+    private void mark(Tracked table, List<Cell> key) {
+        if (table.shape.hasRowid()) {
+            markRowid(table, key.get(0).getInteger());
+        } else {
+            markKey(table, Row.newBuilder().addAllCells(key).build());
         }
     }
 
@@ -296,5 +372,8 @@ final class ChangeTracker {
         table.rowidCount = 0;
         table.rowids = table.rowids.length > 1_024 ? new long[0] : table.rowids;
         table.keys = Set.of();
+        if (table.versions != null) {
+            table.versions.onEmptied();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.sqlite.Prepared;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
@@ -28,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies the batches of the log to a member's database, inside the transaction of a slot. A batch holds the effects
- * (row and schema changes) of transactions that the leader has executed. No trigger, foreign key action or CHECK
- * constraint runs, because the effects already contain their results. Owned by the apply thread.
+ * (row and schema changes) of transactions that the leader has executed. No trigger, foreign key action, default
+ * or CHECK constraint runs, because the effects already contain their results. Owned by the apply thread.
  */
 public final class EffectApplier {
     private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
@@ -134,7 +135,7 @@ public final class EffectApplier {
         } catch (SQLException e) {
             if (!Connections.isStatementError(e)) {
                 throw e;
-            } else if (next.getEngine().equals(engine) && Connections.isDeterministic(e)) {
+            } else if (next.getEngine().equals(engine)) {
                 return Connections.saysBriefly(e);
             }
             throw new IllegalStateException(
@@ -180,7 +181,7 @@ public final class EffectApplier {
 
     private TableShape shape(String name) throws SQLException, IOException {
         if (!ready) {
-            hidesTriggers = editor.hide("type = 'trigger'", null);
+            hidesTriggers = editor.hide("type = 'trigger'", List.of());
             ready = true;
         }
         TableShape shape = shapes.get(name);
@@ -198,8 +199,9 @@ public final class EffectApplier {
         Row row = effect.hasPut() ? effect.getPut() : effect.getDelete();
         List<Cell> cells = row.getCellsList();
         String sql = effect.hasPut() ? table.put(cells) : table.delete(cells);
+        Prepared statement = prepare(sql);
         long before = hidesTriggers ? statements.database().total_changes() : 0;
-        statements.get(sql).run(cells);
+        statement.run(cells);
         if (hidesTriggers) {
             long changed = statements.database().total_changes() - before;
             if (changed > 1 || (effect.hasPut() && changed == 0)) {
@@ -211,6 +213,25 @@ public final class EffectApplier {
         }
         if (row.getSerializedSize() > CACHED_BYTES_MAX) {
             statements.forget(sql);
+        }
+    }
+
+    /**
+     * Prepares a statement that writes a row. A row image has every value, so no default ever runs. But SQLite compiles
+     * the defaults of NOT NULL columns into a REPLACE, and fails if one names an unknown function or collation.
+     */
+    private Prepared prepare(String sql) throws SQLException {
+        try {
+            return statements.get(sql);
+        } catch (SQLException e) {
+            // Any other error must keep rejecting the batch. Earlier versions have rejected it, and the log continues
+            // from the state without that batch.
+            if (!Connections.isStatementError(e) || Connections.isDeterministic(e)) {
+                throw e;
+            }
+            hidesTriggers = true;
+            editor.hideTriggersAndComputedDefaults();
+            return statements.get(sql);
         }
     }
 

@@ -119,7 +119,8 @@ public final class RecordedTransaction {
             }
             case INSERT, UPDATE -> {
                 workspace.track();
-                Result result = run(statement, parsed, rows, interrupted);
+                Result result = ObservedWrite.run(
+                        workspace, workspace.catalog(), parsed, () -> run(statement, parsed, rows, interrupted));
                 if (tracker.isLarge()) {
                     flush();
                 }
@@ -272,7 +273,9 @@ public final class RecordedTransaction {
             tracker.uninstall(parsed.name());
         }
         workspace.invalidateSchema();
-        Result result = run(statement, parsed, rows, interrupted);
+        Result result = parsed.kind() == Kind.DROP_TABLE
+                ? ObservedWrite.run(workspace, before, parsed, () -> run(statement, parsed, rows, interrupted))
+                : run(statement, parsed, rows, interrupted);
         long position = log.size();
         try {
             SchemaChange.record(parsed, before, workspace, log);

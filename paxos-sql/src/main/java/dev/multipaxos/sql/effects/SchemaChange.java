@@ -57,11 +57,11 @@ final class SchemaChange {
             throw SqlFailure.refused("names that begin with " + ParsedStatement.RESERVED
                     + " are reserved for the library: rename '" + entry.table() + "'");
         }
-        if (entry.isApplicationTable() || (entry.type().equals("index") && !entry.isOfSqlite())) {
+        if (entry.isApplicationTable()) {
             // Test that the table's capture triggers can be created; otherwise every later write would fail.
             StatementCache statements = workspace.statements();
             for (Map.Entry<String, String> trigger : CaptureTriggers.of(
-                            statements, new TableShape(statements, entry.table()), Integer.MAX_VALUE)
+                            new TableShape(statements, entry.name()), Integer.MAX_VALUE, true)
                     .entrySet()) {
                 statements.runOnce(trigger.getValue());
                 statements.runOnce("DROP TRIGGER temp." + trigger.getKey());

@@ -1,12 +1,12 @@
 package dev.multipaxos.sql.effects;
 
+import java.util.ArrayList;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.SchemaEdit;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import java.sql.SQLException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -26,10 +26,10 @@ final class SchemaEditor {
      * Makes this connection ignore schema objects until {@link #reload}.
      *
      * @param condition selects the rows of {@code sqlite_schema} to ignore
-     * @param substitute a row to see in their place; null for none
+     * @param substitutes rows to see in their place
      * @return whether any object is ignored
      */
-    boolean hide(String condition, @Nullable Row substitute) throws SQLException {
+    boolean hide(String condition, List<Row> substitutes) throws SQLException {
         List<Row> hidden = statements.rows(
                 "SELECT rowid, type, name, tbl_name, rootpage, sql FROM main.sqlite_schema WHERE " + condition);
         if (hidden.isEmpty()) {
@@ -37,7 +37,7 @@ final class SchemaEditor {
         }
         statements.runOnce("PRAGMA writable_schema=ON");
         statements.runOnce("DELETE FROM main.sqlite_schema WHERE " + condition);
-        if (substitute != null) {
+        for (Row substitute : substitutes) {
             put(substitute);
         }
         reload();
@@ -48,6 +48,18 @@ final class SchemaEditor {
         statements.runOnce("PRAGMA writable_schema=OFF");
         statements.clear();
         return true;
+    }
+
+    /** Makes this connection ignore all triggers and {@link ComputedDefaults} until {@link #reload}. */
+    void hideTriggersAndComputedDefaults() throws SQLException {
+        String tables = "type = 'table' AND sql LIKE '%default%'";
+        List<Row> substitutes = new ArrayList<>();
+        for (Row table : statements.rows(
+                "SELECT rowid, type, name, tbl_name, rootpage, sql FROM main.sqlite_schema WHERE " + tables)) {
+            String plain = ComputedDefaults.removeFrom(table.getCells(5).getText());
+            substitutes.add(table.toBuilder().setCells(5, Cells.of(plain)).build());
+        }
+        hide("type = 'trigger' OR " + tables, substitutes);
     }
 
     private void put(Row row) throws SQLException {

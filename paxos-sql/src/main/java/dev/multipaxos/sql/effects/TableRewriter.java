@@ -103,7 +103,7 @@ final class TableRewriter {
                         Cells.of("CREATE TABLE " + SqlText.quoted(name.getText()) + layout),
                         name)
                 .get(0);
-        editor.hide("true", substitute);
+        editor.hide("true", List.of(substitute));
         statements.runOnce("DELETE FROM " + qualified);
         statements.runOnce("INSERT INTO " + qualified + " SELECT * FROM temp.paxos_copy " + selection);
         editor.reload();

@@ -188,6 +188,14 @@ public final class Workspace implements AutoCloseable {
         }
     }
 
+    /** Sets changes() and last_insert_rowid(), whatever has run on the connection since they were last read. */
+    void restoreCounters(long count, long rowid) throws SQLException {
+        guard.setLastRowid(rowid);
+        guard.setChanges(count, rowid);
+        changes = count;
+        lastRowid = rowid;
+    }
+
     /** Reads last_insert_rowid() after a statement that may have changed it. */
     void readLastRowid() throws SQLException {
         lastRowid = statements.value("SELECT last_insert_rowid()").getInteger();

@@ -19,12 +19,31 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param value the value that a pragma sets; otherwise empty
  * @param isVolatile whether running the statement again on the same rows may give another result
  * @param countsChanges whether the statement may call changes()
+ * @param replaces whether the statement itself may ask to resolve conflicts with REPLACE
  */
 public record ParsedStatement(
-        Kind kind, String text, String name, String value, boolean isVolatile, boolean countsChanges) {
+        Kind kind,
+        String text,
+        String name,
+        String value,
+        boolean isVolatile,
+        boolean countsChanges,
+        boolean replaces) {
 
     ParsedStatement(Kind kind, String text, String name, String value, boolean isVolatile) {
-        this(kind, text, name, value, isVolatile, countsChanges(text));
+        this(kind, text, name, value, isVolatile, countsChanges(text), false);
+    }
+
+    /** {@return whether a text has the word REPLACE, other than in a call of that function} */
+    public static boolean replaces(SqlText statement) {
+        List<Token> tokens = statement.tokens();
+        for (int i = 0; i < tokens.size(); i++) {
+            if (tokens.get(i).is("REPLACE")
+                    && (i + 1 == tokens.size() || !tokens.get(i + 1).isOther("("))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** {@return whether a text may call changes()} */
@@ -135,7 +154,7 @@ public record ParsedStatement(
             throw reserved(statement, name);
         }
         String text = kind == Kind.QUERY || kind.changesRows() ? SchemaTableFilter.apply(statement) : statement.text();
-        return new ParsedStatement(kind, text, SqlText.folded(name), "", isVolatile(statement));
+        return new ParsedStatement(kind, text, SqlText.folded(name), "", isVolatile(statement), countsChanges(text), replaces(statement));
     }
 
     private static void check(SqlText statement) {
