@@ -50,7 +50,7 @@ public final class Connections {
 
     /** {@return a connection to a new, empty database in memory} */
     public static Connection inMemory() throws SQLException {
-        return config().createConnection("jdbc:sqlite::memory:");
+        return connect(config(), "jdbc:sqlite::memory:");
     }
 
     /** {@return a connection that can only read} */
@@ -75,8 +75,15 @@ public final class Connections {
         return config;
     }
 
+    /** {@return a connection that has the {@link SaferFunctions}} */
+    public static Connection connect(SQLiteConfig config, String url) throws SQLException {
+        Connection connection = config.createConnection(url);
+        SaferFunctions.install(connection);
+        return connection;
+    }
+
     private static Connection open(Path file, SQLiteConfig config) throws SQLException {
-        Connection connection = config.createConnection("jdbc:sqlite:" + file.toAbsolutePath());
+        Connection connection = connect(config, "jdbc:sqlite:" + file.toAbsolutePath());
         // The library begins and ends transactions with SQL statements. Auto-commit is switched off because sqlite-jdbc
         // would otherwise check for an open transaction after each statement.
         ((SQLiteConnection) connection).getConnectionConfig().setAutoCommit(false);

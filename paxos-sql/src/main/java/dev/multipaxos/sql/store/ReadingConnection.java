@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.sqlite.SaferFunctions;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
 import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
@@ -57,6 +58,7 @@ public final class ReadingConnection extends JDBC4Connection {
         super("jdbc:sqlite:" + file.toAbsolutePath(), file.toAbsolutePath().toString(), config.toProperties());
         setAutoCommit(false);
         slot = own("SELECT slot FROM paxos_state");
+        SaferFunctions.install(this);
         SqlFunctions.addNewId(this);
         SqlFunctions.add(this, "last_insert_rowid", () -> settings.getLastRowid());
         SqlFunctions.add(this, "changes", () -> settings.getChanges());

@@ -31,7 +31,7 @@ final class SourceFile implements CopySource, AutoCloseable {
         config.setReadOnly(true);
         config.setBusyTimeout(Connections.BUSY_MILLIS);
         try {
-            connection = config.createConnection("jdbc:sqlite:" + file.toUri() + (locks ? "" : "?immutable=1"));
+            connection = Connections.connect(config, "jdbc:sqlite:" + file.toUri() + (locks ? "" : "?immutable=1"));
         } catch (SQLException e) {
             throw unreadable(e);
         }
