@@ -1,5 +1,6 @@
 /**
- * Computes the delays between retries. This package is shared by the library's modules and is internal to the library.
+ * Decides when requests are retried, and when they must not be. This package is shared by the library's modules and is
+ * internal to the library.
  */
 @NullMarked
 package dev.multipaxos.retry;

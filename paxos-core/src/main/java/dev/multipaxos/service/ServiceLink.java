@@ -13,7 +13,8 @@ public interface ServiceLink<C, R> {
 
     /**
      * Sends a request to the service on the leader, which may be this node. The request waits while no leader is known.
-     * It is sent again after a leader change, a lost connection, a redirect, or a second without a response.
+     * It is sent again after a leader change, a lost connection, a redirect, or a second without a response. The
+     * retries end if leaders crash while they hold the request ({@code RetryGuard}).
      *
      * @return the response. The future fails with a {@link dev.multipaxos.PaxosException} at the deadline, or if the
      *     node stops or is overloaded. Stages that are chained to it must not block

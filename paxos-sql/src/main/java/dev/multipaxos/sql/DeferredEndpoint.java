@@ -2,6 +2,7 @@ package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
@@ -61,13 +62,13 @@ final class DeferredEndpoint implements Endpoint {
             }
 
             @Override
-            public Response write(Write write) {
-                return channel().write(write);
+            public Response write(Write write, RetryGuard guard) {
+                return channel().write(write, guard);
             }
 
             @Override
-            public Response read(Read read) {
-                return channel().read(read);
+            public Response read(Read read, RetryGuard guard) {
+                return channel().read(read, guard);
             }
 
             @Override

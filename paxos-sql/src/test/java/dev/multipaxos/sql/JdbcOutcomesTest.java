@@ -5,6 +5,7 @@ import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
@@ -43,12 +44,12 @@ class JdbcOutcomesTest {
     private Connection connect() throws SQLException {
         Endpoint.Channel channel = new Endpoint.Channel() {
             @Override
-            public Response write(Write write) {
+            public Response write(Write write, RetryGuard guard) {
                 return responses.remove().get();
             }
 
             @Override
-            public Response read(Read read) {
+            public Response read(Read read, RetryGuard guard) {
                 return success();
             }
 

@@ -142,6 +142,7 @@ class LocalFailuresTest {
     void a_row_that_earlier_versions_have_rejected_is_still_rejected(@TempDir Path directory) throws IOException {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(v NOT NULL DEFAULT (abs((1, 2))))");
+            member.migrate("2", "CREATE TABLE other(v NOT NULL DEFAULT (now())); INSERT INTO other VALUES(1)");
             assertThatThrownBy(() -> member.update("INSERT INTO t VALUES(1)"))
                     .hasMessageContaining("the members cannot apply the transaction: row value misused");
         }

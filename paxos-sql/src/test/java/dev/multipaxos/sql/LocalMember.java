@@ -17,6 +17,7 @@ import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
+import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
@@ -60,6 +61,7 @@ public final class LocalMember implements AutoCloseable {
 
     private final List<List<Request>> log;
     private final SqlStateMachine machine;
+    private final Endpoint endpoint;
     private final Sessions sessions;
     private final Transactions transactions;
     private final ExecutorService applyThread = Executors.newSingleThreadExecutor(task -> {
@@ -93,7 +95,8 @@ public final class LocalMember implements AutoCloseable {
         slot = Math.max(0, held);
         FakeCluster cluster = new FakeCluster();
         machine.attach(cluster);
-        sessions = new Sessions(machine.start(cluster));
+        endpoint = machine.start(cluster);
+        sessions = new Sessions(endpoint);
         transactions = new Transactions(null, machine, sessions);
     }
 
@@ -193,6 +196,10 @@ public final class LocalMember implements AutoCloseable {
     }
 
     // ---- format 2
+
+    Endpoint endpoint() {
+        return endpoint;
+    }
 
     public Sessions sessions() {
         return sessions;

@@ -36,8 +36,8 @@ final class RandomConflicts {
                 // A row that has moved on no longer shows which rows it has replaced.
                 statements.add(pick("UPDATE OR IGNORE t SET a = a + 4, b = b + 4", "DELETE FROM t") + where());
             }
-            // With recursive triggers, a table that has a DELETE trigger refuses the foreign key actions of an UPDATE OR
-            // REPLACE. On the leader, every table has one.
+            // With recursive triggers, SQLite restricts the foreign key actions of UPDATE OR REPLACE in a table that
+            // has a DELETE trigger. On the leader, every table has one.
             boolean foreignKeys = !oneIn(8);
             plans.add(new TransactionPlan(id, Api.IMMEDIATE, foreignKeys, !foreignKeys && oneIn(2), true, statements));
         }
@@ -71,11 +71,7 @@ final class RandomConflicts {
             String fail = "SELECT RAISE(FAIL, 'stop') WHERE length(old.id)";
             schema.add("CREATE TRIGGER stop " + pick("BEFORE", "AFTER") + pick(" DELETE", " DELETE", " UPDATE")
                     + " ON child BEGIN "
-                    + pick(
-                            fail,
-                            fail,
-                            "DELETE FROM t WHERE id = " + value(),
-                            "REPLACE INTO t(id, a, b) VALUES" + row())
+                    + pick(fail, fail, "DELETE FROM t WHERE id = " + value(), "REPLACE INTO t(id, a, b) VALUES" + row())
                     + "; END");
         }
         return schema;
@@ -103,8 +99,7 @@ final class RandomConflicts {
             case 2 ->
                 "INSERT" + or + " INTO t(id, a, b) VALUES" + row() + ", " + row() + " ON CONFLICT(id) DO "
                         + pick("NOTHING", "UPDATE SET a = excluded.a");
-            default ->
-                "UPDATE" + or + " t SET " + pick("a", "a", "a", "b", "id") + " = " + valueOrNull() + where();
+            default -> "UPDATE" + or + " t SET " + pick("a", "a", "a", "b", "id") + " = " + valueOrNull() + where();
         };
     }
 

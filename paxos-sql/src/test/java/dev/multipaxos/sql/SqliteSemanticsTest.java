@@ -91,7 +91,8 @@ class SqliteSemanticsTest {
                         CREATE TRIGGER to_top BEFORE UPDATE OF list ON listed BEGIN
                           UPDATE listed SET place = 0 WHERE id = old.id;
                         END;
-                        BEGIN; UPDATE OR REPLACE listed SET list = 'b' WHERE id = 2; UPDATE listed SET place = 9; COMMIT"""),
+                        BEGIN; UPDATE OR REPLACE listed SET list = 'b' WHERE id = 2;
+                        UPDATE listed SET place = 9; COMMIT"""),
                 Named.of("a foreign key action prevents the write for which REPLACE has deleted a row", """
                         CREATE TABLE node(id INTEGER PRIMARY KEY, name UNIQUE, up REFERENCES node ON DELETE CASCADE);
                         INSERT INTO node VALUES(1, 'a', NULL), (2, 'b', 1), (3, 'c', NULL), (4, 'd', NULL);

@@ -144,6 +144,8 @@ final class ClientQueries {
         // Whether the query is running outside the apply thread. That is the case for a change feed request, and during
         // the query's first evaluation on a view.
         private volatile boolean hasView;
+        private volatile boolean hasStarted; // whether the state machine has been given the query
+        private volatile boolean isOnApplyThread; // whether a query other than a watch is running there
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
         private long reportedNanos; // when the query arrived or was last reported as running
@@ -182,7 +184,7 @@ final class ClientQueries {
         /** Tells the client that a slow query is still running, so that it does not repeat the query elsewhere. */
         @Override
         public void onWaiting(long nowNanos) {
-            if (hasView && nowNanos - reportedNanos >= RUNNING_NANOS) {
+            if ((hasView || isOnApplyThread) && nowNanos - reportedNanos >= RUNNING_NANOS) {
                 reportedNanos = nowNanos;
                 outbox.sendToClient(connection, ClientMessage.QueryResult.stillRunning(id));
             }
@@ -192,7 +194,7 @@ final class ClientQueries {
         public void expire(String why) {
             if (isFeed) {
                 end(Status.UNKNOWN, Bytes.EMPTY);
-            } else if (hasView) { // A retry would only occupy another query thread.
+            } else if (hasView || isOnApplyThread) { // A retry would only occupy another thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
                 continueWatch();
@@ -209,7 +211,19 @@ final class ClientQueries {
 
         @Override
         public void fail(Throwable cause) {
-            end(Status.STOPPED, Bytes.EMPTY);
+            if (hasStarted && cause.getCause() != null) {
+                endAsSuspect();
+            } else {
+                end(Status.STOPPED, Bytes.EMPTY);
+            }
+        }
+
+        /**
+         * Tells the client that its query may have caused the member's stop. If the query is known to be the cause,
+         * this must precede the stop, because a client leaves at the first response that reports one.
+         */
+        private void endAsSuspect() {
+            end(Status.STOPPED, Bytes.utf8("the member failed after it had started the query"));
         }
 
         @Override
@@ -229,20 +243,25 @@ final class ClientQueries {
                 serveFeed(asked);
                 return true;
             }
+            hasStarted = true;
             QueryRunner runner = execution.queryRunner();
             if (runner != null && !execution.hasService()) {
                 return runOnView(runner, asked, at, mayAnswer);
             }
             Bytes answer;
+            isOnApplyThread = known == 0;
             try {
                 answer = known == 0 ? execution.serveOrQuery(at, asked, this) : execution.query(at, asked);
             } catch (StoreFailedException e) {
+                endAsSuspect();
                 throw e;
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayAnswer.getAsBoolean()) {
                     end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));
                 }
                 return isOver();
+            } finally {
+                isOnApplyThread = false;
             }
             if (answer == null) {
                 return true; // the service responds later; until then, the query can expire like any other
@@ -278,7 +297,8 @@ final class ClientQueries {
                     thrown -> {
                         reject(ReplacedJar.reason(thrown));
                         continueWatch();
-                    });
+                    },
+                    this::endAsSuspect);
             isEvaluating = runner.submit(() -> execution.openQuery(at, asked), mayAnswer, receiver);
             hasView = isEvaluating && !waits;
             if (isEvaluating && known != 0) {

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.Objects;
@@ -17,6 +18,7 @@ public final class LeaderCall<R> extends Call<R> {
 
     private final Bytes request;
     private final Codec<R> responses;
+    final RetryGuard guard = Objects.requireNonNullElseGet(RetryGuard.applied(), () -> new RetryGuard(() -> false));
 
     // The following fields are owned by the event loop.
     int target; // the node whose response is awaited; 0 if there is none

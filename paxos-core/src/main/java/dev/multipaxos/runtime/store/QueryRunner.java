@@ -20,9 +20,17 @@ public final class QueryRunner {
     /**
      * The call that waits for a query.
      *
+     * @param onStoreFailure is told that the query has failed in a way that stops the member
      * @param <T> the result type
      */
-    public record Receiver<T>(BooleanSupplier hasEnded, Consumer<T> onResult, Consumer<Throwable> onFailure) {}
+    public record Receiver<T>(
+            BooleanSupplier hasEnded, Consumer<T> onResult, Consumer<Throwable> onFailure, Runnable onStoreFailure) {
+
+        /** Creates a receiver that leaves it to the member's stop to end the call. */
+        public Receiver(BooleanSupplier hasEnded, Consumer<T> onResult, Consumer<Throwable> onFailure) {
+            this(hasEnded, onResult, onFailure, () -> {});
+        }
+    }
 
     private record Pending<T>(ViewQuery<T> query, Receiver<T> receiver) {}
 
@@ -139,7 +147,8 @@ public final class QueryRunner {
 
     private void fail(Receiver<?> receiver, Throwable thrown) {
         if (StoreFailedException.unwrap(thrown) instanceof StoreFailedException failure) {
-            stopMember.accept(failure); // The stop ends the call, and a remote client retries on another member.
+            receiver.onStoreFailure().run();
+            stopMember.accept(failure);
         } else {
             receiver.onFailure().accept(thrown);
         }

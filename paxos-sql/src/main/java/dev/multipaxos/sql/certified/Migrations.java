@@ -146,7 +146,8 @@ final class Migrations {
             return null;
         } catch (SQLException e) {
             if (!Connections.isDeterministic(e)
-                    && !(Connections.isStatementError(e) && migration.getEngine().equals(engine))) {
+                    && !(Connections.isStatementError(e)
+                            && migration.getEngine().equals(engine))) {
                 throw e;
             }
             return Connections.says(e); // The error depends on the rows, which are the same on every member.

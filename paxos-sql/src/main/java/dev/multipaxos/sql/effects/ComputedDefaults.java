@@ -38,7 +38,9 @@ final class ComputedDefaults {
             } else if (token.is("COLLATE")
                     || token.is("REGEXP")
                     || token.is("MATCH")
-                    || (token.isName() && !token.is("CAST") && expression.get(i + 1).isOther("("))) {
+                    || (token.isName()
+                            && !token.is("CAST")
+                            && expression.get(i + 1).isOther("("))) {
                 return true;
             }
         }

@@ -1,6 +1,5 @@
 package dev.multipaxos.sql.effects;
 
-import dev.multipaxos.sql.sqlite.Prepared;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
@@ -19,6 +18,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,6 +49,7 @@ public final class EffectApplier {
     private final SchemaEditor editor;
     private final String engine;
     private final Map<String, TableShape> shapes = new HashMap<>();
+    private final Set<String> withoutDefaults = new HashSet<>(); // the tables whose computed defaults are hidden
     private long batch;
     private boolean ready; // whether the connection's schema is prepared for writing rows
     private boolean hidesTriggers;
@@ -195,13 +196,32 @@ public final class EffectApplier {
         return shape;
     }
 
+    /**
+     * Writes a row. An image has every value, so no default ever runs. But SQLite compiles the defaults of NOT NULL
+     * columns into a REPLACE, and fails if one names an unknown function or collation. They are then hidden.
+     */
     private void write(TableShape table, Effect effect) throws SQLException {
+        try {
+            run(table, effect);
+        } catch (SQLException e) {
+            // Any other error must keep rejecting the batch: earlier versions have rejected it, and the log continues
+            // from the state without it. For the same reason, the defaults of other tables stay visible.
+            if (!Connections.isStatementError(e) || Connections.isDeterministic(e)) {
+                throw e;
+            }
+            hidesTriggers = true;
+            withoutDefaults.add(table.name());
+            editor.hideTriggersAndComputedDefaults(withoutDefaults);
+            run(table, effect);
+        }
+    }
+
+    private void run(TableShape table, Effect effect) throws SQLException {
         Row row = effect.hasPut() ? effect.getPut() : effect.getDelete();
         List<Cell> cells = row.getCellsList();
         String sql = effect.hasPut() ? table.put(cells) : table.delete(cells);
-        Prepared statement = prepare(sql);
         long before = hidesTriggers ? statements.database().total_changes() : 0;
-        statement.run(cells);
+        statements.get(sql).run(cells);
         if (hidesTriggers) {
             long changed = statements.database().total_changes() - before;
             if (changed > 1 || (effect.hasPut() && changed == 0)) {
@@ -213,25 +233,6 @@ public final class EffectApplier {
         }
         if (row.getSerializedSize() > CACHED_BYTES_MAX) {
             statements.forget(sql);
-        }
-    }
-
-    /**
-     * Prepares a statement that writes a row. A row image has every value, so no default ever runs. But SQLite compiles
-     * the defaults of NOT NULL columns into a REPLACE, and fails if one names an unknown function or collation.
-     */
-    private Prepared prepare(String sql) throws SQLException {
-        try {
-            return statements.get(sql);
-        } catch (SQLException e) {
-            // Any other error must keep rejecting the batch. Earlier versions have rejected it, and the log continues
-            // from the state without that batch.
-            if (!Connections.isStatementError(e) || Connections.isDeterministic(e)) {
-                throw e;
-            }
-            hidesTriggers = true;
-            editor.hideTriggersAndComputedDefaults();
-            return statements.get(sql);
         }
     }
 
@@ -260,6 +261,7 @@ public final class EffectApplier {
         }
         statements.clear();
         shapes.clear();
+        withoutDefaults.clear();
         hidesTriggers = false;
         ready = false;
         schemaChanged = true;

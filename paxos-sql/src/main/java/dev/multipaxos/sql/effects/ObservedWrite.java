@@ -28,8 +28,7 @@ final class ObservedWrite {
      *
      * @param catalog the schema before the statement
      */
-    static Result run(Workspace workspace, Catalog catalog, ParsedStatement parsed, Run statement)
-            throws SQLException {
+    static Result run(Workspace workspace, Catalog catalog, ParsedStatement parsed, Run statement) throws SQLException {
         ChangeTracker tracker = workspace.tracker();
         // The statements in triggers inherit a conflict clause, so it can apply to any table.
         boolean replacesAnywhere = parsed.replaces() || catalog.hasReplacingTrigger();

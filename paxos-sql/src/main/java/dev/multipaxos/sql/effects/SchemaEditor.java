@@ -1,12 +1,14 @@
 package dev.multipaxos.sql.effects;
 
-import java.util.ArrayList;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.SchemaEdit;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -50,9 +52,11 @@ final class SchemaEditor {
         return true;
     }
 
-    /** Makes this connection ignore all triggers and {@link ComputedDefaults} until {@link #reload}. */
-    void hideTriggersAndComputedDefaults() throws SQLException {
-        String tables = "type = 'table' AND sql LIKE '%default%'";
+    /** Makes this connection ignore all triggers, and some tables' {@link ComputedDefaults}, until {@link #reload}. */
+    void hideTriggersAndComputedDefaults(Set<String> names) throws SQLException {
+        String tables = names.stream()
+                .map(name -> "'" + name.replace("'", "''") + "'")
+                .collect(Collectors.joining(",", "type = 'table' AND name COLLATE NOCASE IN (", ")"));
         List<Row> substitutes = new ArrayList<>();
         for (Row table : statements.rows(
                 "SELECT rowid, type, name, tbl_name, rootpage, sql FROM main.sqlite_schema WHERE " + tables)) {

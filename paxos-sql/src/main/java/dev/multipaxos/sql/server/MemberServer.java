@@ -2,6 +2,7 @@ package dev.multipaxos.sql.server;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
@@ -249,7 +250,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
 
         @Override
-        public Response write(Write write) {
+        public Response write(Write write, RetryGuard guard) {
             database.checkMayBlock();
             Response response;
             if (cluster.link().isLeader() && !closed) {
@@ -259,7 +260,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
                 response = Futures.await(step.response(), step::cancel);
             } else {
                 cancel = remote::cancel;
-                response = remote.write(write);
+                response = remote.write(write, guard);
                 // Wait until this member has applied the transaction, so that the caller's next local read sees it.
                 database.awaitBatch(response.getBatch(), retryTimeout());
             }
@@ -268,7 +269,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
 
         @Override
-        public Response read(Read read) {
+        public Response read(Read read, RetryGuard guard) {
             AtomicBoolean cancelled = new AtomicBoolean();
             cancel = () -> cancelled.set(true);
             return reads.read(read, cancelled::get);

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
@@ -13,17 +14,19 @@ public interface Endpoint {
         /**
          * Sends a step (one request) of a transaction to the leader, and waits for the response.
          *
+         * @param guard the same guard for each attempt of the step
          * @throws PaxosException if no response arrives. The exception reports whether the step may have reached the
          *     leader
          */
-        Response write(Write write);
+        Response write(Write write, RetryGuard guard);
 
         /**
          * Executes a read, and waits for the response.
          *
+         * @param guard the same guard for each attempt of the read
          * @throws PaxosException if no response arrives
          */
-        Response read(Read read);
+        Response read(Read read, RetryGuard guard);
 
         /** Cancels the request that is in progress, if any. Any thread may call this. */
         void cancel();

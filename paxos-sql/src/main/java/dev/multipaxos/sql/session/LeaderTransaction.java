@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
@@ -18,6 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LeaderTransaction {
     private final Endpoint.Channel channel;
+    private final AnsweredStatements answered;
     private final Write first;
     private final History history;
     private final Duration retryTimeout;
@@ -32,6 +34,7 @@ final class LeaderTransaction {
      */
     LeaderTransaction(Sessions.Caller caller, Write.Builder first, History history, Duration retryTimeout) {
         this.channel = caller.channel;
+        this.answered = caller.answered;
         this.first = first.setCaller(caller.id)
                 .setTransaction(++caller.lastTransaction)
                 .build();
@@ -66,6 +69,7 @@ final class LeaderTransaction {
     List<Cursor> step(List<Statement> statements, Write.End end, Consumer<List<Cursor>> completed) {
         open = false;
         Response response = send(statements, end);
+        answered.addAll(statements.subList(0, Math.min(statements.size(), response.getResultsCount())));
         open = end == Write.End.NONE && !response.getFailure().getRolledBack();
         history.replayed(response.getReplayedRowidsList());
         List<Cursor> results =
@@ -93,9 +97,13 @@ final class LeaderTransaction {
         boolean commits = end == Write.End.COMMIT || end == Write.End.AUTO_COMMIT;
         boolean uncertain = false; // whether an earlier attempt may have committed, or may still commit
         RetryTimer timer = new RetryTimer(retryTimeout);
+        // Every member asks for a migration when it starts, so ending the retries would protect none of them.
+        RetryGuard guard = first.hasMigration() ? RetryGuard.lenient() : answered.guard(statements);
         do {
             Write write;
-            if (steps > 0) {
+            if (guard.hasFailed()) {
+                write = next().setEnd(Write.End.RESOLVE).build();
+            } else if (steps > 0) {
                 write = next().addAllStatements(statements).setEnd(end).build();
             } else if (history.isComplete()) {
                 write = first.toBuilder()
@@ -110,8 +118,14 @@ final class LeaderTransaction {
             }
             Response response;
             try {
-                response = channel.write(write);
+                response = channel.write(write, write.getEnd() == Write.End.RESOLVE ? RetryGuard.lenient() : guard);
             } catch (PaxosException e) {
+                if (commits && guard.hasFailed() && write.getEnd() != Write.End.RESOLVE) {
+                    // The statements must not run again, but the next leader knows whether they have committed.
+                    uncertain = true;
+                    steps = 0;
+                    continue;
+                }
                 throw unanswered(commits && (uncertain || e.mayHaveBeenApplied()), e);
             }
             if (response.getStatus() == Response.Status.OK) {
@@ -122,7 +136,9 @@ final class LeaderTransaction {
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));
                 }
-                if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
+                if (guard.hasFailed() && response.getFailure().getKind() == Failure.Kind.CONFLICT) {
+                    throw guard.failure(); // The transaction has not committed. A conflict would invite a retry.
+                } else if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
                     throw new PaxosException.DiskFull(response.getFailure().getMessage());
                 }
                 return response;
@@ -161,7 +177,7 @@ final class LeaderTransaction {
         if (open && steps > 0) {
             open = false;
             try {
-                channel.write(next().setEnd(Write.End.ABANDON).build());
+                channel.write(next().setEnd(Write.End.ABANDON).build(), RetryGuard.lenient());
             } catch (PaxosException e) {
                 LoggerFactory.getLogger(LeaderTransaction.class).debug("cannot release the write lock", e);
             }

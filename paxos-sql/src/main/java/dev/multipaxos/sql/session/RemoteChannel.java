@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
@@ -40,6 +41,11 @@ public final class RemoteChannel implements Endpoint.Channel {
         public Link(Function<Request, CompletableFuture<Answer>> send) {
             this.send = send;
         }
+
+        private CompletableFuture<Answer> send(Call.Builder call, RetryGuard guard) {
+            return guard.appliedTo(
+                    () -> send.apply(Request.newBuilder().setCall(call).build()));
+        }
     }
 
     private final Link link;
@@ -52,21 +58,28 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     @Override
-    public Response write(Write write) {
-        return call(Call.newBuilder().setWrite(true), write.toByteString());
+    public Response write(Write write, RetryGuard guard) {
+        // A first step may be waiting for the write lock, and a last step for its commit.
+        boolean onlyExecutes = write.getStep() > 0 && write.getEnd() == Write.End.NONE;
+        return call(Call.newBuilder().setWrite(true), write.toByteString(), guard, onlyExecutes);
     }
 
     @Override
-    public Response read(Read read) {
+    public Response read(Read read, RetryGuard guard) {
         // A cursor or snapshot stays on the member that opened it. A follower becomes unreachable once a write moves
         // the shared connection to the leader. Queries therefore go to the leader. The exceptions are LOCAL queries,
         // and requests for existing cursors or snapshots.
         boolean anyMember = !read.hasStatement() || read.getConsistency().equals(Consistency.LOCAL.name());
-        return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString());
+        return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString(), guard, true);
     }
 
+    /**
+     * Sends a request, and waits for its response.
+     *
+     * @param onlyExecutes whether a late response means that the statements are slow
+     */
     @SuppressWarnings("NonAtomicVolatileUpdate") // One thread at a time makes calls.
-    private Response call(Call.Builder call, ByteString request) {
+    private Response call(Call.Builder call, ByteString request, RetryGuard guard, boolean onlyExecutes) {
         if (request.size() > SqlLimits.REQUEST_BYTES) {
             return new SqlFailure(
                             Failure.Kind.TOO_LARGE,
@@ -84,11 +97,7 @@ public final class RemoteChannel implements Endpoint.Channel {
             boolean mayExecute = call.getWrite() && call.getServer() != 0 && to == request.size();
             CallResponse part;
             try {
-                part = Futures.await(
-                                link.send.apply(
-                                        Request.newBuilder().setCall(call).build()),
-                                this::cancel)
-                        .getCall();
+                part = Futures.await(link.send(call, guard), this::cancel).getCall();
             } catch (IllegalArgumentException | PaxosException.NotExecuted e) {
                 if (to - sent < 2) {
                     throw e;
@@ -101,6 +110,7 @@ public final class RemoteChannel implements Endpoint.Channel {
             link.server = part.getServer();
             if (part.getStatus() == CallResponse.Status.PENDING) {
                 sent = to;
+                guard.onPending(onlyExecutes && sent == request.size());
             } else if (part.getStatus() == CallResponse.Status.DONE) {
                 sent = request.size();
                 response = response.concat(part.getData());
@@ -141,8 +151,6 @@ public final class RemoteChannel implements Endpoint.Channel {
         Call.Builder cancel =
                 Call.newBuilder().setCaller(caller).setNumber(number).setServer(link.server);
         // If this request is lost, the statement runs until its timeout.
-        CompletableFuture<?> unused = link.send.apply(Request.newBuilder()
-                .setCall(cancel.setCancel(true).setAnyMember(true))
-                .build());
+        CompletableFuture<?> unused = link.send(cancel.setCancel(true).setAnyMember(true), RetryGuard.lenient());
     }
 }

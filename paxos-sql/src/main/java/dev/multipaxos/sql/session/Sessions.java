@@ -16,15 +16,18 @@ public final class Sessions {
     static final class Caller {
         final long id = RANDOM.nextLong() | 1;
         final Endpoint.Channel channel;
+        final AnsweredStatements answered; // shared by all callers
         long lastTransaction;
         long lastCursor;
 
-        Caller(Endpoint endpoint) {
+        Caller(Endpoint endpoint, AnsweredStatements answered) {
+            this.answered = answered;
             channel = endpoint.open(id);
         }
     }
 
     private final Endpoint endpoint;
+    private final AnsweredStatements answered = new AnsweredStatements();
     private final Deque<Caller> idle = new ConcurrentLinkedDeque<>();
 
     public Sessions(Endpoint endpoint) {
@@ -34,7 +37,7 @@ public final class Sessions {
     /** {@return a new session in auto-commit mode} This method does not contact the cluster. */
     public Session open() {
         Caller pooled = idle.pollFirst();
-        Caller caller = pooled != null ? pooled : new Caller(endpoint);
+        Caller caller = pooled != null ? pooled : new Caller(endpoint, answered);
         return new Session(caller, endpoint.retryTimeout(), () -> idle.addFirst(caller));
     }
 }

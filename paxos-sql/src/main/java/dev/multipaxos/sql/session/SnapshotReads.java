@@ -2,6 +2,7 @@ package dev.multipaxos.sql.session;
 
 import com.google.protobuf.MessageLite;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
@@ -31,8 +32,9 @@ final class SnapshotReads {
     /** Runs a query on a snapshot of its own. */
     Cursor query(Read.Builder read) {
         RetryTimer timer = new RetryTimer(retryTimeout);
+        RetryGuard guard = caller.answered.guard(List.of(read.getStatement()));
         do {
-            Response response = send(read);
+            Response response = send(read, guard);
             if (response.getStatus() == Response.Status.OK) {
                 return cursor(read, response);
             }
@@ -46,9 +48,10 @@ final class SnapshotReads {
      */
     Cursor query(Read.Builder read, History history) {
         RetryTimer timer = new RetryTimer(retryTimeout);
+        RetryGuard guard = caller.answered.guard(List.of(read.getStatement()));
         do {
-            if (hasSnapshot || replay(read.build(), history)) {
-                Response response = sendInSnapshot(read);
+            if (hasSnapshot || replay(read.build(), history, guard)) {
+                Response response = sendInSnapshot(read, guard);
                 if (hasSnapshot) {
                     return cursor(read, response);
                 }
@@ -58,13 +61,13 @@ final class SnapshotReads {
     }
 
     /** Replays the earlier queries on a new snapshot, and returns false if that snapshot was lost too. */
-    private boolean replay(Read next, History history) {
+    private boolean replay(Read next, History history, RetryGuard guard) {
         if (!history.isComplete()) {
             throw History.lost();
         }
         for (Statement statement : history.replay()) {
             Read.Builder read = next.toBuilder().setStatement(statement).setFetchSize(0);
-            Response response = sendInSnapshot(read);
+            Response response = sendInSnapshot(read, guard);
             if (!hasSnapshot) {
                 return false;
             }
@@ -81,14 +84,19 @@ final class SnapshotReads {
         return true;
     }
 
-    private Response sendInSnapshot(Read.Builder read) {
-        Response response = send(read.setSnapshot(hasSnapshot ? Read.Snapshot.CONTINUE : Read.Snapshot.BEGIN));
+    private Response sendInSnapshot(Read.Builder read, RetryGuard guard) {
+        Response response = send(read.setSnapshot(hasSnapshot ? Read.Snapshot.CONTINUE : Read.Snapshot.BEGIN), guard);
         hasSnapshot = response.getStatus() == Response.Status.OK;
         return response;
     }
 
-    private Response send(Read.Builder read) {
-        return caller.channel.read(read.setCursor(++caller.lastCursor).build());
+    private Response send(Read.Builder read, RetryGuard guard) {
+        Response response =
+                caller.channel.read(read.setCursor(++caller.lastCursor).build(), guard);
+        if (response.getStatus() == Response.Status.OK) {
+            caller.answered.addAll(List.of(read.getStatement()));
+        }
+        return response;
     }
 
     private PaxosException unavailable() {
@@ -126,11 +134,14 @@ final class SnapshotReads {
         if (!cursors.contains(id)) {
             throw new SqlFailure(Failure.Kind.FAILED, "the query has failed, or its connection is closed");
         }
-        Response response = caller.channel.read(Read.newBuilder()
-                .setCursor(id)
-                .setPosition(position)
-                .setFetchSize(fetchSize)
-                .build());
+        // Only the member that has the cursor can execute this request.
+        Response response = caller.channel.read(
+                Read.newBuilder()
+                        .setCursor(id)
+                        .setPosition(position)
+                        .setFetchSize(fetchSize)
+                        .build(),
+                RetryGuard.lenient());
         if (!response.getMore()) {
             cursors.remove(id);
         }
@@ -163,7 +174,7 @@ final class SnapshotReads {
 
     private void release(Read.Builder read) {
         try {
-            caller.channel.read(read.build());
+            caller.channel.read(read.build(), RetryGuard.lenient());
         } catch (PaxosException e) {
             LOG.debug("cannot release a snapshot; the member releases it when it has been idle", e);
         }

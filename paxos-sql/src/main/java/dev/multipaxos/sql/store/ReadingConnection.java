@@ -1,8 +1,8 @@
 package dev.multipaxos.sql.store;
 
-import dev.multipaxos.sql.sqlite.SaferFunctions;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
 import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.SaferFunctions;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;

@@ -154,7 +154,8 @@ public record ParsedStatement(
             throw reserved(statement, name);
         }
         String text = kind == Kind.QUERY || kind.changesRows() ? SchemaTableFilter.apply(statement) : statement.text();
-        return new ParsedStatement(kind, text, SqlText.folded(name), "", isVolatile(statement), countsChanges(text), replaces(statement));
+        return new ParsedStatement(
+                kind, text, SqlText.folded(name), "", isVolatile(statement), countsChanges(text), replaces(statement));
     }
 
     private static void check(SqlText statement) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
@@ -43,7 +44,7 @@ class TransferFailoverTest {
             Channel channel = real.open(caller);
             return new Channel() {
                 @Override
-                public Response write(Write write) {
+                public Response write(Write write, RetryGuard guard) {
                     if (failovers == 0 && writtenBytes > 4_500_000) {
                         for (SqlDatabase member : List.copyOf(members)) {
                             if (failovers == 0 && member.node().status().isLeader()) {
@@ -54,12 +55,12 @@ class TransferFailoverTest {
                         }
                     }
                     writtenBytes += write.getSerializedSize();
-                    return channel.write(write);
+                    return channel.write(write, guard);
                 }
 
                 @Override
-                public Response read(Read read) {
-                    return channel.read(read);
+                public Response read(Read read, RetryGuard guard) {
+                    return channel.read(read, guard);
                 }
 
                 @Override

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +89,9 @@ public final class ModelCluster {
     /** How long a query runs before it returns its result. */
     int queryMillis;
 
+    /** Is told the member that starts a query, and may stop that member. */
+    IntConsumer onQuery = member -> {};
+
     ModelCluster(MemoryNetwork network, boolean hosted) {
         this.network = network;
         this.hosted = hosted;
@@ -97,9 +102,30 @@ public final class ModelCluster {
         network.listeners.put(member, socket -> new Client(member, socket));
     }
 
+    /** Stops a member as a crash does. */
     public void stop(int member) {
         network.listeners.remove(member);
         clients.stream().filter(client -> client.member == member).forEach(client -> client.socket.reset());
+    }
+
+    /** Stops a member in an orderly way. */
+    void shutDown(int member) {
+        network.listeners.remove(member);
+        for (Client client : List.copyOf(clients)) {
+            if (client.member == member) {
+                client.socket.deliver(Frame.REFUSED, Bytes.utf8(Connection.SHUTTING_DOWN), Bytes.EMPTY);
+            }
+        }
+    }
+
+    /** Stops a member as an error in its latest query does. */
+    void failInQuery(int member) {
+        for (Client client : List.copyOf(clients)) {
+            if (client.member == member && client.lastQuery != 0) {
+                client.reply(new ClientMessage.QueryResult(client.lastQuery, Status.STOPPED, Bytes.utf8("failed")));
+            }
+        }
+        shutDown(member);
     }
 
     public int leader() {
@@ -203,6 +229,7 @@ public final class ModelCluster {
         private final int member;
         private final MemorySocket socket;
         private boolean admitted;
+        private long lastQuery;
 
         Client(int member, MemorySocket socket) {
             this.member = member;
@@ -279,7 +306,11 @@ public final class ModelCluster {
         private void onQuery(ClientMessage.Query query) {
             if (query.terms().guarantee().needsLeader() && member != leader) {
                 reply(notLeader(query.id()));
-            } else if (isolated.contains(member)) {
+                return;
+            }
+            lastQuery = query.id();
+            onQuery.accept(member);
+            if (isolated.contains(member)) {
                 network.loop.schedule(
                         () -> reply(new ClientMessage.NotLeader(query.id(), 0, Map.of())), 5, TimeUnit.SECONDS);
             } else if (queryMillis > 0) {

@@ -5,6 +5,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.client.ReadTerms;
@@ -63,6 +64,14 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     final Bytes payload;
 
+    /** The class of a query before it was encoded. It is set before the call is submitted. */
+    Class<?> queryClass = Object.class;
+
+    /** The guard that the caller has applied to a query, if any. It is set before the call is submitted. */
+    @Nullable
+    RetryGuard callersGuard;
+
+    private @Nullable RetryGuard guard; // null until a query is first sent
     private final Codec<R> answers;
 
     /** A command's sequence number in the session; 0 until one is assigned. */
@@ -106,6 +115,26 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     public boolean isCommand() {
         return request.freshness() == null;
+    }
+
+    /** {@return the guard of this query's retries} The change feed runs no application code, and needs none. */
+    RetryGuard guard(AnsweredReads answered) {
+        if (guard == null) {
+            boolean isRepeated = known != 0 && known != Digest.NOTHING; // a watch that has had a result
+            guard = callersGuard != null
+                    ? callersGuard
+                    : isFeed() ? RetryGuard.lenient() : new RetryGuard(() -> isRepeated || answered.isFamiliar(this));
+        }
+        return guard;
+    }
+
+    boolean hasSeenCrash() {
+        return guard != null && guard.hasSeenCrash();
+    }
+
+    /** {@return whether this query has failed because it may have made members crash} */
+    boolean mayBeFatal() {
+        return guard != null && guard.hasFailed();
     }
 
     boolean prefersNearest() {

@@ -83,7 +83,7 @@ public final class ClientWatch<R> implements Watch {
     private void onEnd(ClientCall<R> query, @Nullable R answer, @Nullable Throwable failure) {
         if (ended.isDone()) {
             return;
-        } else if (failure instanceof PaxosException.NotHere) {
+        } else if (failure != null && (failure instanceof PaxosException.NotHere || query.mayBeFatal())) {
             LOG.warn("a watch has ended: {}", failure.getMessage());
             fail(failure);
             return;
@@ -95,7 +95,10 @@ public final class ClientWatch<R> implements Watch {
         failures = 0;
         warned = false;
         long digest = query.digest();
-        if (digest == known) { // The member does not support watches, or the query was not a long poll.
+        if (digest == known && query.hasSeenCrash()) { // The query has asked for an immediate response.
+            ask();
+            return;
+        } else if (digest == known) { // The member does not support watches, or the query was not a long poll.
             askLater();
             return;
         }

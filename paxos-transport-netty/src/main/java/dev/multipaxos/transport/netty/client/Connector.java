@@ -20,6 +20,7 @@ public final class Connector {
     private final Resolver resolver;
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
+    private final AnsweredReads answeredReads = new AnsweredReads();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         this.settings = settings;
@@ -44,6 +45,10 @@ public final class Connector {
 
     ResponseBudget responses() {
         return responses;
+    }
+
+    AnsweredReads answeredReads() {
+        return answeredReads;
     }
 
     public long nanoTime() {

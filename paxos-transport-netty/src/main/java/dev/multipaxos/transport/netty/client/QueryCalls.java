@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
+ * A query is resent until its deadline, unless its {@link RetryGuard} suspects it of crashing members.
  *
  * Owned by one event loop.
  */
@@ -76,7 +78,8 @@ public final class QueryCalls {
 
     /** Sends the waiting queries. */
     void send(long now) {
-        while (!waiting.isEmpty()) {
+        ServerFate server = link.server();
+        for (int left = waiting.size(); left > 0 && server != null; left--) {
             ClientCall<?> query = waiting.element();
             if (query.watchedGroup() != 0 && query.watchedGroup() < link.hostedGroup()) {
                 waiting.remove()
@@ -85,6 +88,17 @@ public final class QueryCalls {
                                         + "\" was removed, and another group now has its name: start a new watch",
                                 List.of()));
                 continue;
+            }
+            RetryGuard guard = guard(query);
+            RetryGuard.Verdict verdict = guard.beforeSending(server, link.voters());
+            if (verdict == RetryGuard.Verdict.FAIL) {
+                waiting.remove().fail(guard.failure());
+                continue;
+            } else if (verdict == RetryGuard.Verdict.WAIT) {
+                waiting.add(waiting.remove());
+                continue;
+            } else if (guard.hasSeenCrash()) {
+                query.stopLongPolling(); // A response clears a watch of the suspicion.
             }
             if (!query.isLongPoll() && !window.admit()) {
                 return;
@@ -97,7 +111,13 @@ public final class QueryCalls {
             waiting.remove();
             query.markSent(frame, now, window);
             inFlight.put(frame, query);
+            guard.onSent(server);
+            server.onRead();
         }
+    }
+
+    private RetryGuard guard(ClientCall<?> query) {
+        return query.guard(connector.answeredReads());
     }
 
     /**
@@ -140,12 +160,22 @@ public final class QueryCalls {
             ClientCall<?> running = inFlight.get(result.query());
             if (running != null) {
                 running.markRunning(connector.nanoTime());
+                // A watch stays in flight after its query has run, so the report would soon be outdated.
+                guard(running).onPending(!running.isWatch());
             }
             return;
+        }
+        if (result.status() == ClientMessage.Status.STOPPED && result.payload().length() > 0) {
+            guard(query).onCrashed(link.voters());
+        } else {
+            guard(query).onAnswered();
         }
         switch (result.status()) {
             case OK -> {
                 link.progress();
+                if (query.callersGuard == null) {
+                    connector.answeredReads().add(query);
+                }
                 query.succeed(result.payload(), link.hostedGroup(), result.slot());
             }
             case QUERY_FAILED ->
@@ -178,6 +208,7 @@ public final class QueryCalls {
     public void onRefused(long frame) {
         ClientCall<?> query = inFlight.remove(frame);
         if (query != null) {
+            guard(query).onAnswered();
             requeue(query);
         }
     }

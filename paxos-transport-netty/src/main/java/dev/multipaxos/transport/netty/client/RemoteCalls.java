@@ -7,6 +7,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.RetryGuard;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +61,10 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
             call = admit(request, encode(command), deadline);
         } catch (PaxosException refusal) {
             return CompletableFuture.failedFuture(refusal);
+        }
+        if (!call.isCommand()) {
+            call.queryClass = command == null ? Object.class : command.getClass();
+            call.callersGuard = RetryGuard.applied();
         }
         thread.submit(call);
         return call;

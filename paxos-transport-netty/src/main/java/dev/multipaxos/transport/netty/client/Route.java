@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.wire.client.ClientMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's path to the member that serves some of its calls. The calls use this interface to send messages and to
@@ -16,6 +17,13 @@ public interface Route {
 
     /** {@return the group's id if the group runs on hosts; 0 for a standalone cluster} */
     int hostedGroup();
+
+    /** {@return the server that {@link #offer} sends to; null without a connection} */
+    @Nullable
+    ServerFate server();
+
+    /** {@return the number of the group's voting members; 0 if it is unknown} */
+    int voters();
 
     /** Queues a copy of a message for the member. Returns false if there is no room or no connection. */
     boolean offer(ClientMessage message);

@@ -52,6 +52,7 @@ public final class ServerConnection extends Connection {
     private final Channel channel;
     private final ClientSettings settings;
     private final Listener listener;
+    private boolean wasRefused;
 
     public ServerConnection(HostPort server, Channel channel, ClientSettings settings, Listener listener) {
         super(settings.connectDeadline(), NettyOptions.defaults().pingInterval());
@@ -67,6 +68,11 @@ public final class ServerConnection extends Connection {
 
     Channel channel() {
         return channel;
+    }
+
+    /** {@return whether the server has closed the connection with a reason} */
+    boolean wasRefused() {
+        return wasRefused;
     }
 
     /** Closes the connection immediately. {@link Listener#onClosed} follows. */
@@ -135,7 +141,10 @@ public final class ServerConnection extends Connection {
 
     @Override
     public void onRefused(String reason) {
-        listener.onError(server, "it refused the connection: " + reason);
+        wasRefused = true;
+        if (!reason.equals(SHUTTING_DOWN)) {
+            listener.onError(server, "it refused the connection: " + reason);
+        }
     }
 
     @Override

@@ -78,7 +78,11 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     /** Set to {@link #opened} when the handshake completes, and cleared when the connection is lost or abandoned. */
     private @Nullable ServerConnection admitted;
 
+    /** The server of {@link #opened}. */
+    private @Nullable ServerFate fate;
+
     private int node;
+    private int voters;
     private boolean knowsChanges;
     private boolean knowsReads;
     private long cluster;
@@ -149,6 +153,16 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     @Override
+    public @Nullable ServerFate server() {
+        return admitted == null ? null : fate;
+    }
+
+    @Override
+    public int voters() {
+        return voters;
+    }
+
+    @Override
     public boolean offer(ClientMessage message) {
         return offer(ClientCodec.head(message), ClientCodec.body(message));
     }
@@ -196,9 +210,17 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         user.onReady();
     }
 
-    /** Closes the connection in order to try another member. {@link User#onDisconnected} follows. */
+    /** Closes the connection to a responsive member in order to try another. {@link User#onDisconnected} follows. */
     @Override
     public void leave(String why) {
+        ServerFate server = server();
+        if (server != null) {
+            server.onExplained();
+        }
+        disconnect(why);
+    }
+
+    private void disconnect(String why) {
         ServerConnection left = admitted;
         if (left != null) {
             lastError = left.server() + ": " + why;
@@ -214,7 +236,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         ServerConnection silent = admitted;
         if (silent != null) {
             servers.failed(silent.server());
-            leave(why);
+            disconnect(why);
         }
     }
 
@@ -259,7 +281,9 @@ public final class ServerLink implements ServerConnection.Listener, Route {
                 .connect(address, channel -> {
                     ServerConnection made = new ServerConnection(server, channel, settings, this);
                     opened = made;
-                    made.installOutbound(channel, withoutTls ? null : settings.certificates());
+                    Certificates certificates = withoutTls ? null : settings.certificates();
+                    fate = new ServerFate(connector, server, address, certificates);
+                    made.installOutbound(channel, certificates);
                     withoutTls = false;
                 })
                 .addListener(done -> {
@@ -307,6 +331,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     public void onMessage(ClientMessage message) {
         if (message instanceof ClientMessage.Description description) {
             instance.learn(description.instanceId());
+            voters = description.members().size();
         }
         runtime.handle(() -> user.onMessage(message));
     }
@@ -339,6 +364,12 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     @Override
     public void onClosed(ServerConnection gone) {
+        ServerFate server = server();
+        if (server != null && (gone.wasRefused() || closed)) {
+            server.onExplained();
+        } else if (server != null && !gone.hasTimedOut()) {
+            server.onBroken();
+        }
         if (admitted != null) {
             connector.responses().onConnectionLost();
             servers.failed(gone.server());

@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {
 
+    /** The reason with which a member closes its clients' connections in an orderly stop. */
+    public static final String SHUTTING_DOWN = "the member is shutting down";
+
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     /** The number of ping intervals without inbound data after which the connection is closed. */
     private static final int SILENT_INTERVALS_MAX = 3;
@@ -202,6 +205,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     public final void closeNow(Channel channel) {
         closing = true;
         channel.close();
+    }
+
+    /** {@return whether this side has closed the connection because the peer was silent} */
+    public final boolean hasTimedOut() {
+        return silentIntervals >= SILENT_INTERVALS_MAX;
     }
 
     /** Starts pinging the peer periodically. */

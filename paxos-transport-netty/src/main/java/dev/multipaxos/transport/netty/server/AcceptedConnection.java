@@ -120,6 +120,11 @@ public final class AcceptedConnection extends Connection {
         return writeQueue;
     }
 
+    /** Tells a client that the coming close is no crash. May be called from any thread. */
+    void announceShutdown() {
+        channel.writeAndFlush(Frame.encode(channel.alloc(), Frame.REFUSED, Bytes.utf8(SHUTTING_DOWN)));
+    }
+
     /** Closes the connection after all previously queued writes. May be called from any thread. */
     public void closeAfterAnswers() {
         channel.eventLoop().execute(() -> closeAfterWrites(channel));

@@ -142,6 +142,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     /** Closes all connections and waits until they are closed. New connections are rejected from then on. */
     void closeAll() {
         closed = true;
+        clients.values().forEach(AcceptedConnection::announceShutdown);
         open.forEach(Channel::close); // in parallel, because each TLS connection sends a close notification
         for (Channel channel : open) {
             channel.closeFuture().awaitUninterruptibly();

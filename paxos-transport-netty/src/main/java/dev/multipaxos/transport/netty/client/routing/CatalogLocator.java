@@ -8,6 +8,7 @@ import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.Route;
+import dev.multipaxos.transport.netty.client.ServerFate;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up the hosts of a named group in the catalog (the metadata group that lists all groups), and routes calls to
@@ -292,6 +294,16 @@ final class CatalogLocator implements Locator, Route {
     @Override
     public int hostedGroup() {
         return id;
+    }
+
+    @Override
+    public @Nullable ServerFate server() {
+        return cluster.server(host);
+    }
+
+    @Override
+    public int voters() {
+        return hosts.size();
     }
 
     @Override

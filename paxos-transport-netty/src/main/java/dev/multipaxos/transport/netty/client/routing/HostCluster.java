@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
+import dev.multipaxos.transport.netty.client.ServerFate;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
 import dev.multipaxos.transport.netty.io.HostPort;
@@ -122,6 +123,13 @@ public final class HostCluster implements ClientRuntime.Cluster {
     String lastError(int host) {
         Link to = host == 0 ? discoveryLink : links.get(host);
         return to == null ? "no address is known" : to.link.lastError();
+    }
+
+    /** {@return the server of the connection to a host; null without a connection} */
+    @Nullable
+    ServerFate server(int host) {
+        Link to = links.get(host);
+        return to == null ? null : to.link.server();
     }
 
     /** Queues a frame. Returns false if the host is not connected or its queue is full. */

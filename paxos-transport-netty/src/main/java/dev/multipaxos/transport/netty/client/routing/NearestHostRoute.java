@@ -4,10 +4,12 @@ import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
+import dev.multipaxos.transport.netty.client.ServerFate;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The route to the nearest host of one group. That host is selected by a race: the client sends a locate request (which
@@ -239,6 +241,16 @@ final class NearestHostRoute implements Route {
     @Override
     public int hostedGroup() {
         return group.hostedGroup();
+    }
+
+    @Override
+    public @Nullable ServerFate server() {
+        return cluster.server(host);
+    }
+
+    @Override
+    public int voters() {
+        return hosts.size();
     }
 
     @Override

@@ -1,0 +1,43 @@
+package dev.multipaxos.sql.session;
+
+import dev.multipaxos.retry.AnswerCounts;
+import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import java.util.List;
+
+/**
+ * Remembers the statements that members have answered, and so tells a {@link RetryGuard} which requests are familiar.
+ * Statements that differ only in arguments, digits and string literals are of one kind. Thread-safe.
+ */
+final class AnsweredStatements {
+    private static final int HASHED_CHARS_MAX = 1 << 10;
+
+    private final AnswerCounts kinds = new AnswerCounts();
+
+    /** {@return the guard for all attempts of a request with these statements} */
+    RetryGuard guard(List<Statement> statements) {
+        return new RetryGuard(() -> statements.stream().allMatch(statement -> kinds.count(kind(statement)) > 0));
+    }
+
+    void addAll(List<Statement> statements) {
+        for (Statement statement : statements) {
+            kinds.add(kind(statement));
+        }
+    }
+
+    private static long kind(Statement statement) {
+        String sql = statement.getSql();
+        long hash = 0;
+        boolean isInLiteral = false;
+        for (int i = 0, hashed = 0; i < sql.length() && hashed < HASHED_CHARS_MAX; i++) {
+            char c = sql.charAt(i);
+            isInLiteral ^= c == '\'';
+            if (!isInLiteral && (c < '0' || c > '9')) {
+                hash = 257 * hash + c;
+                hashed++;
+            }
+        }
+        // Describing a statement does not run it.
+        return statement.getDescribeOnly() ? ~hash : hash;
+    }
+}

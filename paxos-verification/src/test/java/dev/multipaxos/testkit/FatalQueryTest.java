@@ -1,0 +1,71 @@
+package dev.multipaxos.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.transport.netty.PaxosClient;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a client's query which disables a member reaches no other member. */
+class FatalQueryTest {
+    private final AtomicInteger runs = new AtomicInteger();
+
+    private void assertRunsOnce(Cluster cluster, Runnable query, String message) {
+        for (int id = 1; id <= 3; id++) {
+            cluster.start(id, new Counter() {
+                @Override
+                public Long query(Long ignored) {
+                    runs.incrementAndGet();
+                    query.run();
+                    return sum;
+                }
+            });
+        }
+        try (PaxosClient<Long, Long> client = PaxosClient.builder(Codec.int64(), Codec.int64())
+                .servers(cluster.address(cluster.awaitLeader()))
+                .deadline(Cluster.LONG)
+                .retryInterval(Cluster.LONG.dividedBy(2))
+                .start()) {
+            assertThatThrownBy(() -> client.read(Consistency.LOCAL, 0L).join())
+                    .hasCauseInstanceOf(PaxosException.QueryFailed.class)
+                    .hasMessageContaining(message);
+            assertThat(runs).hasValue(1);
+        }
+    }
+
+    @Test
+    void a_query_that_stops_its_member_is_not_repeated() {
+        try (Cluster cluster = new Cluster(3).overTcp()) {
+            assertRunsOnce(
+                    cluster,
+                    () -> {
+                        throw new StoreFailedException("this key breaks the store", null);
+                    },
+                    "The request may be the cause");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_query_that_never_leaves_the_apply_thread_is_not_repeated() {
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try (Cluster cluster = new Cluster(3).overTcp()) {
+            cluster.timing = cluster.timing.withCallDeadline(Duration.ofSeconds(3));
+            try {
+                assertRunsOnce(cluster, released::join, "did not finish");
+            } finally {
+                released.complete(null);
+            }
+        }
+    }
+}
