@@ -264,6 +264,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onPeerExited(int node) {
+        parts.leaderCalls()
+                .onPeerExited(
+                        node, parts.driver().replica().register().members().size());
         parts.failover().onPeerExited(node);
     }
 
