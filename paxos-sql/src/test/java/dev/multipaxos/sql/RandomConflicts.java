@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -28,13 +30,14 @@ final class RandomConflicts {
         plans.add(new TransactionPlan(0, Api.IMMEDIATE, false, false, true, schema()));
         for (int id = 1; id <= TRANSACTIONS_PER_SCHEMA; id++) {
             List<String> statements = new ArrayList<>();
-            if (oneIn(2)) {
-                statements.add("INSERT OR IGNORE INTO t(id, a, b) VALUES" + String.join(", ", several(4, this::row)));
+            if (id % 2 == 1) {
+                statements.add("DELETE FROM t WHERE a > 4 OR b > 4");
+                statements.add("INSERT OR IGNORE INTO t(id, a, b) VALUES" + fullTable());
                 statements.add("INSERT INTO child SELECT id FROM t WHERE +id = " + value());
             } else {
                 statements.addAll(several(3, this::write));
                 // A row that has moved on no longer shows which rows it has replaced.
-                statements.add(pick("UPDATE OR IGNORE t SET a = a + 4, b = b + 4", "DELETE FROM t") + where());
+                statements.add(pick("UPDATE OR IGNORE t SET a = a + 4, b = b + 4", "DELETE FROM t") + allRows());
             }
             // With recursive triggers, SQLite restricts the foreign key actions of UPDATE OR REPLACE in a table that
             // has a DELETE trigger. On the leader, every table has one.
@@ -71,8 +74,10 @@ final class RandomConflicts {
             String fail = "SELECT RAISE(FAIL, 'stop') WHERE length(old.id)";
             schema.add("CREATE TRIGGER stop " + pick("BEFORE", "AFTER") + pick(" DELETE", " DELETE", " UPDATE")
                     + " ON child BEGIN "
-                    + pick(fail, fail, "DELETE FROM t WHERE id = " + value(), "REPLACE INTO t(id, a, b) VALUES" + row())
-                    + "; END");
+                    + pick(fail, fail, "DELETE FROM t WHERE id = " + value()) + "; END");
+        } else if (oneIn(3)) {
+            schema.add("CREATE TRIGGER refill AFTER INSERT ON child BEGIN REPLACE INTO t(id, a, b) VALUES" + row()
+                    + "; DELETE FROM t WHERE id = " + value() + "; END");
         }
         return schema;
     }
@@ -88,7 +93,7 @@ final class RandomConflicts {
         return " DEFAULT "
                 + (oneIn(8)
                         ? pick("(now())", "(abs(1, 2))", "(max(1))", "('a' REGEXP 'b')", "('a' < 'b' COLLATE klingon)")
-                        : pick("1", "'2'", "(length(CURRENT_DATE) - 8)", "(random() * 0 + 3)"));
+                        : pick("'1'", "(length(CURRENT_DATE) - 8)", "(random() * 0 + 3)"));
     }
 
     private String write() {
@@ -107,9 +112,22 @@ final class RandomConflicts {
         return "(" + valueOrNull() + ", " + valueOrNull() + ", " + valueOrNull() + ")";
     }
 
-    /** The condition for all rows makes SQLite visit them in the order in which they are stored. */
+    /** {@return rows that hold every value in every column} */
+    private String fullTable() {
+        int a = random.nextInt(4);
+        int b = random.nextInt(4);
+        return IntStream.rangeClosed(1, 4)
+                .mapToObj(id -> "(" + id + ", " + (1 + (id + a) % 4) + ", " + (1 + (id + b) % 4) + ")")
+                .collect(Collectors.joining(", "));
+    }
+
     private String where() {
-        return oneIn(4) ? (withoutRowid ? " WHERE id BETWEEN 0 AND 99" : "") : " WHERE id = " + value();
+        return oneIn(4) ? allRows() : " WHERE id = " + value();
+    }
+
+    /** The condition makes SQLite visit the rows in the order in which they are stored. */
+    private String allRows() {
+        return withoutRowid ? " WHERE id BETWEEN 0 AND 99" : "";
     }
 
     private String onConflict() {

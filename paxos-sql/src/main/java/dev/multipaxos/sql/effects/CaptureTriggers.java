@@ -82,6 +82,7 @@ final class CaptureTriggers {
         return triggers;
     }
 
+    @SuppressWarnings("EnumOrdinal") // The number exists only in this process's temporary triggers.
     private String report(Stage stage) {
         String call = MARK_STAGE + "(" + id + "," + stage.ordinal() + ");";
         return stage == Stage.BEFORE_INSERT || stage == Stage.BEFORE_UPDATE
