@@ -5,6 +5,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.AnsweredReads;
 import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.wire.Digest;
@@ -123,7 +124,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             boolean isRepeated = known != 0 && known != Digest.NOTHING; // a watch that has had a result
             guard = callersGuard != null
                     ? callersGuard
-                    : isFeed() ? RetryGuard.lenient() : new RetryGuard(() -> isRepeated || answered.isFamiliar(this));
+                    : isFeed()
+                            ? RetryGuard.lenient()
+                            : new RetryGuard(() -> isRepeated || answered.isFamiliar(queryClass, payload));
         }
         return guard;
     }

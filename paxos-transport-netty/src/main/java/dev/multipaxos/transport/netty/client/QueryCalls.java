@@ -174,7 +174,7 @@ public final class QueryCalls {
             case OK -> {
                 link.progress();
                 if (query.callersGuard == null) {
-                    connector.answeredReads().add(query);
+                    connector.answeredReads().add(query.queryClass, query.payload);
                 }
                 query.succeed(result.payload(), link.hostedGroup(), result.slot());
             }

@@ -4,7 +4,6 @@ import dev.multipaxos.transport.netty.client.ClientRuntime;
 import dev.multipaxos.transport.netty.client.CommandCalls;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
-import dev.multipaxos.transport.netty.client.KnownMembershipVersion;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.MembersCalls;
 import dev.multipaxos.transport.netty.client.Route;

@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.wire.client.ClientMessage;
 
@@ -8,7 +8,7 @@ import dev.multipaxos.wire.client.ClientMessage;
  * cluster, which an operator bootstrapped by accident, by running the original start commands again on empty
  * directories. In both cases, the member may lack the latest writes. Owned by the client's event loop.
  */
-public final class KnownMembershipVersion {
+final class KnownMembershipVersion {
 
     /** The state shared by all connections of a client. */
     private static final class LatestMembership {
@@ -23,7 +23,7 @@ public final class KnownMembershipVersion {
     /** Whether the connected member has an older version. */
     private boolean behind;
 
-    public KnownMembershipVersion() {
+    KnownMembershipVersion() {
         this(new LatestMembership());
     }
 
@@ -32,7 +32,7 @@ public final class KnownMembershipVersion {
     }
 
     /** {@return a tracker for another connection of the same client} */
-    public KnownMembershipVersion forAnotherConnection() {
+    KnownMembershipVersion forAnotherConnection() {
         return new KnownMembershipVersion(latest);
     }
 
@@ -43,7 +43,7 @@ public final class KnownMembershipVersion {
      *
      * @param knowsChanges whether the member's library supports membership changes
      */
-    public void connected(boolean knowsChanges) {
+    void connected(boolean knowsChanges) {
         behind = !knowsChanges && latest.version > 0;
     }
 
@@ -51,7 +51,7 @@ public final class KnownMembershipVersion {
      * Records the connected member's description of the membership. Returns false if the description shows that this
      * member is in a different cluster than the members that sent earlier descriptions.
      */
-    public boolean onDescription(ClientMessage.Description description) {
+    boolean onDescription(ClientMessage.Description description) {
         if (latest.first != 0 && description.firstChange() != 0 && description.firstChange() != latest.first) {
             return false;
         }
@@ -64,7 +64,7 @@ public final class KnownMembershipVersion {
     }
 
     /** {@return whether the connected member has an older version than another member reported} */
-    public boolean isBehind() {
+    boolean isBehind() {
         return behind;
     }
 }

@@ -1,15 +1,13 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.retry;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.AnswerCounts;
-import dev.multipaxos.retry.RetryGuard;
 
 /**
  * Remembers the reads that members have answered, and so tells a {@link RetryGuard} which reads are familiar. A client
  * cannot look into a query. It knows a query that it has sent before, and it assumes that many queries of one class and
- * size differ only in their arguments.
+ * size differ only in their arguments. Thread-safe.
  */
-final class AnsweredReads {
+public final class AnsweredReads {
     private static final int SIMILAR_ANSWERS_MIN = 32;
     private static final int EXACT_SIZE_BYTES_MAX = 64;
     private static final int HASHED_BYTES_MAX = 1 << 10;
@@ -17,13 +15,13 @@ final class AnsweredReads {
     private final AnswerCounts equal = new AnswerCounts();
     private final AnswerCounts similar = new AnswerCounts();
 
-    void add(ClientCall<?> read) {
-        equal.add(content(read.payload));
-        similar.add(classAndSize(read));
+    public void add(Class<?> type, Bytes query) {
+        equal.add(content(query));
+        similar.add(classAndSize(type, query));
     }
 
-    boolean isFamiliar(ClientCall<?> read) {
-        return equal.count(content(read.payload)) > 0 || similar.count(classAndSize(read)) >= SIMILAR_ANSWERS_MIN;
+    public boolean isFamiliar(Class<?> type, Bytes query) {
+        return equal.count(content(query)) > 0 || similar.count(classAndSize(type, query)) >= SIMILAR_ANSWERS_MIN;
     }
 
     private static long content(Bytes query) {
@@ -34,9 +32,9 @@ final class AnsweredReads {
         return hash;
     }
 
-    private static long classAndSize(ClientCall<?> read) {
-        int bytes = read.payload.length();
-        return ((long) read.queryClass.hashCode() << Integer.SIZE)
+    private static long classAndSize(Class<?> type, Bytes query) {
+        int bytes = query.length();
+        return ((long) type.hashCode() << Integer.SIZE)
                 + (bytes <= EXACT_SIZE_BYTES_MAX ? bytes : Integer.highestOneBit(bytes));
     }
 }
