@@ -168,7 +168,7 @@ public final class GroupSurvey {
 
     private void checkReplicas(GroupSample group) {
         GroupStatus status = group.status();
-        int missing = unreachable(status.hosts());
+        int missing = Math.max(unreachable(status.hosts()), status.moving() ? unreachable(holders(group.entry())) : 0);
         flag(missing > 0, Reason.GROUPS_UNDER_REPLICATED, missing, group);
         List<Integer> hosts = status.hosts();
         if (status.moving()) {
@@ -277,7 +277,8 @@ public final class GroupSurvey {
                         + amount + " s";
             case GROUPS_LAGGING -> amount + " slots and " + group.lagSeconds() + " s behind";
             case GROUPS_UNDER_REPLICATED ->
-                (status.hosts().size() - amount) + " of " + status.hosts().size() + " replicas are reachable";
+                Math.max(0, status.hosts().size() - amount) + " of "
+                        + status.hosts().size() + " replicas are reachable";
             case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };

@@ -135,6 +135,17 @@ class GroupSurveyTest {
     }
 
     @Test
+    void a_group_stays_under_replicated_until_its_move_from_an_unreachable_host_is_complete() {
+        GroupEntry leaving =
+                GroupEntry.founded(1, "t", "a", List.of(1, 2, 5), 3).movingTo(List.of(1, 2, 3), 2);
+        Consumer<Group> recently = group -> group.move = 1;
+
+        assertThat(reasons(recently.andThen(group -> group.entry = leaving)))
+                .containsExactly(Reason.GROUPS_UNDER_REPLICATED);
+        assertThat(reasons(group -> group.entry = leaving.settled())).isEmpty();
+    }
+
+    @Test
     void a_replica_that_waits_for_a_restore_is_reported_at_once_and_never_as_hanging() {
         for (long age : new long[] {0, 86_400}) {
             assertThat(reasons(group -> {
