@@ -91,7 +91,7 @@ final class LeakCheckExclusions {
             # known peers and the state that they reported
             core.Configuration sets
             runtime.leadership.Leadership leader
-            runtime.calls.LeaderCalls leader
+            runtime.calls.LeaderCalls leader runs voters
             runtime.group.PeerMessageDispatcher sender
             runtime.node.NodeEnvironment port
             runtime.calls.ClientQueries members
@@ -114,8 +114,12 @@ final class LeakCheckExclusions {
             transport.netty.server.InboundConnections lastClient open peers
             transport.netty.connection.Connection silentIntervals waitingProgress
             transport.netty.NettyTransport peers
-            transport.netty.client.ServerLink cluster node
+            transport.netty.client.ServerLink cluster node voters
             transport.netty.client.Servers known leadersInTurn seeds failures turn
+            # recent joins, which expire or have a fixed limit
+            runtime.membership.IdAssigner assigned lastSpare
+            runtime.membership.JoinHistory joins members nonMembers waiting
+            runtime.membership.MemberChanges beingAdded
             # flow control: limits, predicted sizes and event counts. Reserved bytes and calls must return to zero.
             transport.netty.client.ResponseBudget limit largeResponses lostConnections
             transport.netty.client.ResponseWindow limit peak generation recentBytes suspectedBytes

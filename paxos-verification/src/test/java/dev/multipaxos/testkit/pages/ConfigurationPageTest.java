@@ -62,6 +62,7 @@ class ConfigurationPageTest {
     private static final Map<String, String> UNSET = Map.ofEntries(
             Map.entry("bind", "the address in `member`"),
             Map.entry("join", "none"),
+            Map.entry("requireMarker", "none"),
             Map.entry("withQuorums", "majorities"),
             Map.entry("withLease", "none"),
             Map.entry("withZones", "none"),
