@@ -31,6 +31,7 @@ class FatalStatementsTest {
     private int crashesLeft;
     private int crashes;
     private boolean crashesAfterExecuting;
+    private boolean wasReceived; // whether the leader has confirmed the request before its crash
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
@@ -73,6 +74,38 @@ class FatalStatementsTest {
     }
 
     @Test
+    void a_statement_that_has_worked_only_with_much_smaller_values_crashes_only_one_leader() {
+        execute("SELECT v LIKE 'a%' FROM t");
+        crashesLeft = 3;
+
+        assertThatThrownBy(() -> execute("SELECT v LIKE '" + "%a".repeat(1_000) + "' FROM t"))
+                .isInstanceOf(PaxosException.QueryFailed.class);
+        assertThat(crashes).isOne();
+    }
+
+    @Test
+    void a_suspected_statement_of_a_transaction_does_not_invite_a_retry() {
+        session.setAutoCommit(false);
+        crashesLeft = 1;
+        wasReceived = true;
+
+        assertThatThrownBy(() -> execute("INSERT INTO t VALUES(1)")).isInstanceOf(PaxosException.QueryFailed.class);
+    }
+
+    /** SQLite recurses once for each wildcard, and would overflow the thread's stack. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT %s", "INSERT INTO t SELECT %s"})
+    void a_pattern_with_thousands_of_wildcards_is_refused(String sql) {
+        String text = "'" + "a".repeat(24_000) + "'";
+        execute(sql.formatted(text + " LIKE '" + "%a".repeat(2_000) + "'"));
+
+        assertThatThrownBy(() -> execute(sql.formatted(text + " LIKE '" + "%a".repeat(20_000) + "'")))
+                .hasMessageContaining("pattern too complex");
+        assertThatThrownBy(() -> execute(sql.formatted(text + " GLOB '" + "*a".repeat(20_000) + "'")))
+                .hasMessageContaining("pattern too complex");
+    }
+
+    @Test
     void a_suspected_write_is_not_run_again_and_still_has_a_known_outcome() {
         crashesLeft = 1;
         assertThatThrownBy(() -> execute("INSERT INTO t VALUES(1)")).isInstanceOf(PaxosException.QueryFailed.class);
@@ -102,7 +135,7 @@ class FatalStatementsTest {
             crashes++;
             guard.onSent(wasBusy -> RetryGuard.Fate.CRASHED);
             if (guard.beforeSending(null, 3) == RetryGuard.Verdict.FAIL) {
-                throw guard.failure();
+                throw wasReceived ? new PaxosException.OutcomeUnknown("no response") : guard.failure();
             }
             return Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
         }

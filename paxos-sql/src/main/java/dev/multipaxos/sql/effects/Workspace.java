@@ -7,6 +7,7 @@ import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SaferFunctions;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.sqlite.StatementCache;
@@ -49,6 +50,7 @@ public final class Workspace implements AutoCloseable {
             statements = new StatementCache(connection);
             tracker = new ChangeTracker(statements);
             SqlFunctions.addNewId(connection);
+            SaferFunctions.limitPatterns((SQLiteConnection) connection);
             ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SqlLimits.VALUE_BYTES);
             ProgressHandler.setHandler(connection, INSTRUCTIONS, new ProgressHandler() {
                 @Override

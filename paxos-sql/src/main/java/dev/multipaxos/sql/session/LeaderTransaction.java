@@ -125,6 +125,8 @@ final class LeaderTransaction {
                     uncertain = true;
                     steps = 0;
                     continue;
+                } else if (!commits && guard.hasFailed()) {
+                    throw guard.failure(); // Any other exception would invite a retry.
                 }
                 throw unanswered(commits && (uncertain || e.mayHaveBeenApplied()), e);
             }

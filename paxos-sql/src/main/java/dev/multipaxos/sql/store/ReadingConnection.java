@@ -59,6 +59,7 @@ public final class ReadingConnection extends JDBC4Connection {
         setAutoCommit(false);
         slot = own("SELECT slot FROM paxos_state");
         SaferFunctions.install(this);
+        SaferFunctions.limitPatterns(this);
         SqlFunctions.addNewId(this);
         SqlFunctions.add(this, "last_insert_rowid", () -> settings.getLastRowid());
         SqlFunctions.add(this, "changes", () -> settings.getChanges());
