@@ -8,16 +8,22 @@ import org.jspecify.annotations.Nullable;
  * @param path the fields and indexes that lead to the place, such as {@code .items[2].price}
  * @param proposed a description of the proposed value at that place
  * @param decoded a description of the decoded value
+ * @param advice what the application can do about the difference
  */
-record Difference(String path, String proposed, String decoded) {
+record Difference(String path, String proposed, String decoded, String advice) {
     private static final int TEXT_CHARS_MAX = 60;
 
     static Difference of(@Nullable Object proposed, @Nullable Object decoded) {
-        return new Difference("", describe(proposed), describe(decoded));
+        return new Difference(
+                "",
+                describe(proposed),
+                describe(decoded),
+                "Propose a value that JSON preserves, for example in a field of exactly its type and without an"
+                        + " initializer");
     }
 
     Difference below(String step) {
-        return new Difference(step + path, proposed, decoded);
+        return new Difference(step + path, proposed, decoded, advice);
     }
 
     /** Describes a value. The text of strings and objects is left out, because it may be confidential or huge. */
@@ -40,6 +46,6 @@ record Difference(String path, String proposed, String decoded) {
     @Override
     public String toString() {
         return path + " is " + proposed + ", but would be decoded as "
-                + (decoded.equals(proposed) ? "another value of that type" : decoded);
+                + (decoded.equals(proposed) ? "another value of that type" : decoded) + ". " + advice;
     }
 }

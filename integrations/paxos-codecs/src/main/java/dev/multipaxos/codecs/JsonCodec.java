@@ -58,7 +58,12 @@ final class JsonCodec<T> implements Codec<T> {
             return json;
         }
         // A custom deserializer or a required property may need the omitted fields.
-        json = encode(value);
+        try {
+            json = encode(value);
+        } catch (IllegalArgumentException e) {
+            String keys = MapKeyDiagnosis.ofEncoding(value.getClass().getSimpleName(), e);
+            throw keys == null ? e : new PaxosException.NotExecuted(keys);
+        }
         String problem = problem(value, json);
         if (problem != null) {
             throw new PaxosException.NotExecuted(problem);
@@ -71,13 +76,15 @@ final class JsonCodec<T> implements Codec<T> {
         ObjectWriter omitting = commandWriter;
         if (omitting == null) {
             omitting = mapper.copy()
-                    .registerModule(
-                            new SimpleModule("multipaxos-unused").setSerializerModifier(new UnusedFieldOmitter()))
+                    .registerModule(new SimpleModule("multipaxos-unused")
+                            .setSerializerModifier(new UnusedFieldOmitter(mapper, classFields)))
                     .writerFor(type);
             commandWriter = omitting;
         }
         try {
             return Bytes.wrap(omitting.writeValueAsBytes(Objects.requireNonNull(value, "null cannot be proposed")));
+        } catch (UnusedFieldOmitter.VaryingDefaultException e) {
+            throw new PaxosException.NotExecuted(e.getOriginalMessage());
         } catch (IOException e) {
             return null;
         }
@@ -88,12 +95,10 @@ final class JsonCodec<T> implements Codec<T> {
         String root = value.getClass().getSimpleName();
         try {
             Difference difference = new ValueComparison(mapper, classFields).compare(value, read(reader, json));
-            return difference == null
-                    ? null
-                    : root + difference + ". Propose a value that JSON preserves, for example in a field of"
-                            + " exactly its type and without an initializer";
+            return difference == null ? null : root + difference;
         } catch (IOException | RuntimeException | StackOverflowError e) {
-            return "the JSON of " + root + " cannot be decoded: " + e;
+            String keys = MapKeyDiagnosis.ofDecoding(e, mapper, type, json);
+            return keys != null ? keys : "the JSON of " + root + " cannot be decoded: " + e;
         }
     }
 

@@ -2,12 +2,16 @@ package dev.multipaxos.codecs;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +34,26 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
             OptionalLong.class, OptionalLong.empty(),
             OptionalDouble.class, OptionalDouble.empty());
 
+    /** Reports a {@link Since} field to which each decoding of an old command would give another value. */
+    static final class VaryingDefaultException extends JsonMappingException {
+        private static final long serialVersionUID = 1;
+
+        VaryingDefaultException(String field) {
+            super(
+                    null,
+                    field + " has a different initial value in each object, so members would decode an old command"
+                            + " differently. Give the field a constant initial value, and set it before you propose");
+        }
+    }
+
+    private final ObjectMapper mapper;
+    private final transient ClassFields classFields;
+
+    UnusedFieldOmitter(ObjectMapper mapper, ClassFields classFields) {
+        this.mapper = mapper;
+        this.classFields = classFields;
+    }
+
     /** {@return the value that Jackson passes to a constructor for a missing field} */
     static @Nullable Object missingArgument(Class<?> type) {
         return type.isPrimitive() ? ClassUtil.defaultValue(type) : EMPTY_OPTIONALS.get(type);
@@ -45,9 +69,18 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
                 return property;
             }
             Object initial = initialValue(config, bean, property);
-            return isNew || Objects.equals(initial, empty) ? new OmittingWriter(property, initial) : property;
+            boolean varies = isNew && differ(initial, initialValue(config, bean, property));
+            return isNew || Objects.equals(initial, empty) ? new OmittingWriter(property, initial, varies) : property;
         });
         return properties;
+    }
+
+    private boolean differ(@Nullable Object one, @Nullable Object other) {
+        try {
+            return new ValueComparison(mapper, classFields).compare(one, other) != null;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static @Nullable Object initialValue(
@@ -66,15 +99,18 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
         private static final long serialVersionUID = 1;
 
         private final transient @Nullable Object omitted;
+        private final boolean varies;
 
-        OmittingWriter(BeanPropertyWriter property, @Nullable Object omitted) {
+        OmittingWriter(BeanPropertyWriter property, @Nullable Object omitted, boolean varies) {
             super(property);
             this.omitted = omitted;
+            this.varies = varies;
         }
 
         private OmittingWriter(OmittingWriter property, PropertyName name) {
             super(property, name);
             this.omitted = property.omitted;
+            this.varies = property.varies;
         }
 
         @Override
@@ -84,6 +120,9 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
 
         @Override
         public void serializeAsField(Object bean, JsonGenerator out, SerializerProvider provider) throws Exception {
+            if (varies) {
+                throw new VaryingDefaultException(bean.getClass().getSimpleName() + "." + getName());
+            }
             if (!Objects.equals(omitted, get(bean))) {
                 super.serializeAsField(bean, out, provider);
             }

@@ -19,6 +19,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
@@ -107,7 +108,7 @@ final class ValueComparison {
         return null;
     }
 
-    private static @Nullable Object read(Field field, Object owner) {
+    static @Nullable Object read(Field field, Object owner) {
         try {
             return field.get(owner);
         } catch (IllegalAccessException e) {
@@ -123,8 +124,18 @@ final class ValueComparison {
     }
 
     private @Nullable Difference compareContents(Object proposed, Object decoded) throws IOException {
-        if (isSorted(decoded) && !Objects.equals(comparator(proposed), comparator(decoded))) {
-            return new Difference("", "sorted by a comparator", "a collection without that comparator");
+        if (!Objects.equals(comparator(proposed), comparator(decoded))) {
+            return new Difference(
+                    "",
+                    "sorted by a comparator",
+                    "a collection without that comparator",
+                    "Use a list, or a set or map without a comparator");
+        } else if (HashOrderCheck.differsBetweenMembers(decoded, classFields)) {
+            return new Difference(
+                    "",
+                    "a set or map",
+                    "a hash table whose order differs between members",
+                    "Declare the field as Set or Map, and do not copy it into a hash table");
         } else if (proposed instanceof Map<?, ?> one && decoded instanceof Map<?, ?> other) {
             return compareMaps(one, other);
         } else if (proposed instanceof Collection<?> one
@@ -136,11 +147,7 @@ final class ValueComparison {
         return Difference.of(proposed, decoded);
     }
 
-    private static boolean isSorted(Object container) {
-        return container instanceof SortedSet || container instanceof SortedMap || container instanceof PriorityQueue;
-    }
-
-    /** {@return the comparator of a sorted container; null for the natural order} */
+    /** {@return the comparator of a sorted container; null for the natural order and for other containers} */
     private static @Nullable Comparator<?> comparator(Object container) {
         Comparator<?> comparator = null;
         if (container instanceof SortedSet<?> set) {
@@ -148,6 +155,8 @@ final class ValueComparison {
         } else if (container instanceof SortedMap<?, ?> map) {
             comparator = map.comparator();
         } else if (container instanceof PriorityQueue<?> queue) {
+            comparator = queue.comparator();
+        } else if (container instanceof PriorityBlockingQueue<?> queue) {
             comparator = queue.comparator();
         }
         return Comparator.<String>naturalOrder().equals(comparator) ? null : comparator;

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonManagedReference;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.multipaxos.Codec;
@@ -17,15 +18,25 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
+import java.util.AbstractSet;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Hashtable;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings({"NullAway", "NullOptional", "UnusedVariable"}) // The commands contain nulls, and Jackson reads them.
@@ -104,6 +115,66 @@ class ExactCommandsTest {
     }
 
     record Document(Set<Name> names, JsonNode tree) {}
+
+    record Box<T>(T content) {}
+
+    @SuppressWarnings("serial")
+    static final class Hours extends HashMap<DayOfWeek, Long> {}
+
+    static final class Shift {
+        DayOfWeek day;
+
+        Shift() {}
+
+        Shift(DayOfWeek day) {
+            this.day = day;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Shift shift && shift.day == day;
+        }
+
+        @Override
+        public int hashCode() {
+            return day.hashCode();
+        }
+    }
+
+    record Rank(int value) implements Comparable<Rank> {
+        @Override
+        public int compareTo(Rank other) {
+            return Integer.compare(value, other.value);
+        }
+    }
+
+    static final class RandomDefault {
+        @Since(2)
+        UUID id = UUID.randomUUID();
+    }
+
+    static final class FixedDefaults {
+        UUID id = UUID.randomUUID();
+
+        @Since(2)
+        int[] limits = {1};
+
+        @Since(2)
+        Parent parent = new Parent();
+    }
+
+    private static <T> void assertAccepted(TypeReference<Box<T>> type, T content) {
+        Codec<Box<T>> codec = Json.codec(type);
+        assertThat(codec.decode(codec.encodeExactly(new Box<>(content))).content())
+                .isEqualTo(content);
+    }
+
+    private static <T> void assertContentRefused(TypeReference<Box<T>> type, T content, String message) {
+        assertThatThrownBy(() -> Json.codec(type).encodeExactly(new Box<>(content)))
+                .isInstanceOf(PaxosException.NotExecuted.class)
+                .hasMessageContainingAll("Box.content", message)
+                .hasMessageNotContaining("disabl");
+    }
 
     @SuppressWarnings("unchecked")
     private static <T> Codec<T> codecOf(T value) {
@@ -195,6 +266,82 @@ class ExactCommandsTest {
         assertThat(tables.days()).isExactlyInstanceOf(LinkedHashSet.class);
         assertThat(tables.hours()).isExactlyInstanceOf(LinkedHashMap.class);
         assertThat(tables.names()).isExactlyInstanceOf(HashSet.class);
+    }
+
+    @Test
+    @SuppressWarnings({"JdkObsolete", "IdentityHashMapUsage"})
+    void aHashTableWhoseOrderDiffersBetweenMembersIsRefused() {
+        String order = "order differs between members";
+        Hours hours = new Hours();
+        hours.putAll(Map.of(DayOfWeek.MONDAY, 1L, DayOfWeek.FRIDAY, 2L));
+        assertContentRefused(new TypeReference<Box<Hours>>() {}, hours, order);
+        assertContentRefused(
+                new TypeReference<Box<ConcurrentMap<DayOfWeek, Long>>>() {}, new ConcurrentHashMap<>(hours), order);
+        assertContentRefused(
+                new TypeReference<Box<ConcurrentHashMap<DayOfWeek, Long>>>() {}, new ConcurrentHashMap<>(hours), order);
+        assertContentRefused(new TypeReference<Box<Hashtable<DayOfWeek, Long>>>() {}, new Hashtable<>(hours), order);
+        assertContentRefused(
+                new TypeReference<Box<WeakHashMap<DayOfWeek, Long>>>() {}, new WeakHashMap<>(hours), order);
+        assertContentRefused(
+                new TypeReference<Box<IdentityHashMap<DayOfWeek, Long>>>() {}, new IdentityHashMap<>(hours), order);
+        assertContentRefused(new TypeReference<Box<AbstractSet<DayOfWeek>>>() {}, new HashSet<>(hours.keySet()), order);
+        assertContentRefused(
+                new TypeReference<Box<HashSet<List<DayOfWeek>>>>() {},
+                new HashSet<>(Set.of(List.of(DayOfWeek.MONDAY), List.of(DayOfWeek.FRIDAY))),
+                order);
+        assertContentRefused(
+                new TypeReference<Box<HashSet<Box<Optional<DayOfWeek>>>>>() {},
+                new HashSet<>(Set.of(new Box<>(Optional.of(DayOfWeek.MONDAY)), new Box<>(Optional.empty()))),
+                order);
+        assertContentRefused(
+                new TypeReference<Box<HashSet<Shift>>>() {},
+                new HashSet<>(Set.of(new Shift(DayOfWeek.MONDAY), new Shift(DayOfWeek.FRIDAY))),
+                order);
+    }
+
+    @Test
+    void aHashTableWithTheSameOrderOnEveryMemberIsAccepted() {
+        assertAccepted(
+                new TypeReference<Box<ConcurrentMap<String, DayOfWeek>>>() {},
+                new ConcurrentHashMap<>(Map.of("a", DayOfWeek.MONDAY, "b", DayOfWeek.FRIDAY)));
+        assertAccepted(
+                new TypeReference<Box<Map<DayOfWeek, Long>>>() {},
+                new ConcurrentHashMap<>(Map.of(DayOfWeek.MONDAY, 1L, DayOfWeek.FRIDAY, 2L)));
+        assertAccepted(
+                new TypeReference<Box<HashSet<Upload>>>() {},
+                new HashSet<>(Set.of(new Upload(Bytes.utf8("a")), new Upload(Bytes.utf8("b")))));
+    }
+
+    @Test
+    void aComparatorIsRefusedInAFieldThatIsNotDeclaredAsSorted() {
+        Map<String, Long> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        headers.put("Accept", 1L);
+        assertContentRefused(new TypeReference<Box<Map<String, Long>>>() {}, headers, "comparator");
+        assertContentRefused(
+                new TypeReference<Box<Set<String>>>() {}, new TreeSet<String>(Comparator.reverseOrder()), "comparator");
+        assertAccepted(new TypeReference<Box<Map<String, Long>>>() {}, new TreeMap<>(Map.of("a", 1L)));
+    }
+
+    @Test
+    void unsupportedMapKeysAreRefusedWithSafeAdvice() {
+        String advice = "Use strings, numbers or enums as keys";
+        Map<Bytes, Long> byBytes = Map.of(Bytes.utf8("k"), 1L);
+        assertContentRefused(new TypeReference<Box<Map<Bytes, Long>>>() {}, byBytes, advice);
+        assertContentRefused(new TypeReference<Box<Map<Bytes, Long>>>() {}, Map.of(), advice);
+        assertContentRefused(new TypeReference<Box<Set<Map<Bytes, Long>>>>() {}, Set.of(byBytes), advice);
+        assertContentRefused(
+                new TypeReference<Box<Map<Amount, Long>>>() {}, Map.of(new Amount(BigDecimal.ONE), 1L), advice);
+        assertContentRefused(new TypeReference<Box<Map<Rank, Long>>>() {}, Map.of(new Rank(1), 1L), advice);
+    }
+
+    @Test
+    void aNewFieldIsRefusedIfItsInitialValueVaries() {
+        assertRefused(new RandomDefault(), "RandomDefault.id has a different initial value");
+        assertThatThrownBy(() -> Json.codec(new TypeReference<Set<RandomDefault>>() {})
+                        .encodeExactly(Set.of(new RandomDefault())))
+                .isInstanceOf(PaxosException.NotExecuted.class)
+                .hasMessageContaining("RandomDefault.id");
+        assertThat(command(new FixedDefaults())).contains("'id'");
     }
 
     @Test
