@@ -48,10 +48,14 @@ final class FamilyOptions extends ColumnFamilyOptions {
         return super.setMergeOperatorName(name);
     }
 
+    /**
+     * Sets a capped extractor instead, which differs only in that a shorter key is its own prefix. RocksDB's hash
+     * memtables and hash indexes do not find keys that have no prefix. See decision 77.
+     */
     @Override
     public ColumnFamilyOptions useFixedLengthPrefixExtractor(int bytes) {
         prefixExtractor = "useFixedLengthPrefixExtractor(" + bytes + ")";
-        return super.useFixedLengthPrefixExtractor(bytes);
+        return super.useCappedPrefixExtractor(bytes);
     }
 
     @Override

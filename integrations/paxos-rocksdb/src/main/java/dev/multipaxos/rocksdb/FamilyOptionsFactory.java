@@ -61,7 +61,7 @@ final class FamilyOptionsFactory {
         }
         StoredOptions.Family recorded = stored.family(name);
         if (recorded != null && !store.families().contains(name)) {
-            return undeclared(options, recorded);
+            return undeclared(name, options, recorded);
         }
         Set<String> changes = database.changes(options, () -> store.customize(name, options));
         refuseUnsafe(options);
@@ -117,7 +117,7 @@ final class FamilyOptionsFactory {
         MergeOperatorId recorded = stored.mergeOperator(name);
         if (recorded != null && !options.hasMergeOperator()) {
             // A later release of the application may have added the operator, and then have been rolled back.
-            setMergeOperator(options, recorded);
+            setMergeOperator(name, options, recorded);
         }
         Set<String> all = new TreeSet<>(database.generalChanges());
         all.addAll(changes);
@@ -141,9 +141,9 @@ final class FamilyOptionsFactory {
      * Completes the options of a family that only another release of the application uses. The files of such a family
      * are kept as they are, so its comparator needs only the right name.
      */
-    private Family undeclared(FamilyOptions options, StoredOptions.Family recorded) {
+    private Family undeclared(String name, FamilyOptions options, StoredOptions.Family recorded) {
         options.setNumLevels(recorded.levels()).setDisableAutoCompactions(true);
-        setMergeOperator(options, recorded.mergeOperator());
+        setMergeOperator(name, options, recorded.mergeOperator());
         KeyOrder order = switch (recorded.comparator()) {
             case "leveldb.BytewiseComparator" -> KeyOrder.BYTEWISE;
             case "rocksdb.ReverseBytewiseComparator" -> KeyOrder.REVERSE_BYTEWISE;
@@ -158,7 +158,15 @@ final class FamilyOptionsFactory {
         return new Family(options, order, false);
     }
 
-    private void setMergeOperator(FamilyOptions options, @Nullable MergeOperatorId recorded) {
+    private void setMergeOperator(String name, FamilyOptions options, @Nullable MergeOperatorId recorded) {
+        if (recorded != null && !recorded.hasSettableDelimiter()) {
+            // Opening the database with any other delimiter would overwrite the record.
+            throw new StoreFailedException(
+                    stored.file() + " records that the column family \"" + name + "\" uses the merge operator "
+                            + recorded + ", which RocksDB's Java API cannot create. Copy the rows to a new database"
+                            + " with the program that wrote them, and import that database",
+                    null);
+        }
         MergeOperator created = recorded == null ? null : recorded.setIn(options);
         if (created != null) {
             database.own(created);

@@ -1,11 +1,11 @@
 package dev.multipaxos.rocksdb;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.multipaxos.StoreFailedException;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -77,7 +77,15 @@ record MergeOperatorId(String name, @Nullable String delimiter) {
         return name.equals(other.name) && (delimiter == null || delimiter.equals(other.delimiter));
     }
 
-    /** Sets this operator, if RocksDB has it built in. The caller owns the native object that is returned. */
+    /** {@return whether the Java API can pass the delimiter, if there is one, to RocksDB unchanged} */
+    boolean hasSettableDelimiter() {
+        return delimiter == null || delimiter.length() == 1 || JniStrings.decode(delimiter) != null;
+    }
+
+    /**
+     * Sets this operator, if RocksDB has it built in. The caller must check {@link #hasSettableDelimiter} first, and
+     * owns the native object that is returned.
+     */
     @Nullable
     MergeOperator setIn(FamilyOptions options) {
         if (!name.equals(APPEND) || delimiter == null) {
@@ -87,7 +95,7 @@ record MergeOperatorId(String name, @Nullable String delimiter) {
         // RocksDB cannot parse all the delimiters that it writes, such as a semicolon or a space.
         MergeOperator operator = delimiter.length() == 1
                 ? new StringAppendOperator(delimiter.charAt(0))
-                : new StringAppendOperator(new String(delimiter.getBytes(ISO_8859_1), UTF_8));
+                : new StringAppendOperator(Objects.requireNonNull(JniStrings.decode(delimiter)));
         options.setMergeOperator(operator);
         return operator;
     }

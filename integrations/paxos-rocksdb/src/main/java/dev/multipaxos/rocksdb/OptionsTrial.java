@@ -7,6 +7,7 @@ import dev.multipaxos.files.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,11 @@ import org.rocksdb.RocksDBException;
  */
 final class OptionsTrial {
     private static final String FAMILY = RocksReader.DEFAULT_FAMILY;
-    private static final List<String> ROWS = List.of("first row of the trial", "second row of the trial");
     private static final byte[] DELETED = "deleted row of the trial".getBytes(UTF_8);
+
+    /** The keys, which are also their values, in sorted order. Their lengths differ, to test prefix extractors. */
+    private static final List<String> ROWS =
+            List.of("", "a", "ab", "first row of the trial", "key", "long row".repeat(40), "second row of the trial");
 
     /** The sets of changed options that have passed, each with the merge operator that RocksDB recorded for it. */
     private static final Map<Set<String>, Optional<MergeOperatorId>> PASSED = new ConcurrentHashMap<>();
@@ -136,10 +140,14 @@ final class OptionsTrial {
         List<String> backwards = new ArrayList<>(values(reader, KeyRange.all().reversed()));
         Collections.reverse(backwards);
         expect(forwards.stream().sorted().toList().equals(ROWS) && backwards.equals(forwards));
-        byte[] last = forwards.get(1).getBytes(UTF_8);
-        expect(values(reader, KeyRange.between(last, null)).equals(forwards.subList(1, 2)));
-        expect(values(reader, KeyRange.between(null, last).reversed()).equals(forwards.subList(0, 1)));
-        expect(reader.get(last) != null && reader.get(DELETED) == null);
+        byte[] bound = forwards.get(1).getBytes(UTF_8);
+        expect(values(reader, KeyRange.between(bound, null)).equals(forwards.subList(1, ROWS.size())));
+        expect(values(reader, KeyRange.between(null, bound).reversed()).equals(forwards.subList(0, 1)));
+        for (String row : ROWS) {
+            byte[] key = row.getBytes(UTF_8);
+            expect(Arrays.equals(reader.get(key), key));
+        }
+        expect(reader.get(DELETED) == null);
     }
 
     private static List<String> values(RocksReader reader, KeyRange range) {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,8 +112,11 @@ final class StoredOptions {
             return null;
         }
         // RocksDB encloses a name in braces if it contains an equals sign.
+        String bytes = comparator.replaceFirst("(?s)^\\{(.*=.*)}$", "$1");
         return new Family(
-                decode(comparator.replaceFirst("^\\{(.*=.*)}$", "$1")), mergeOperator(name), Integer.parseInt(levels));
+                Objects.requireNonNullElse(JniStrings.decode(bytes), decode(bytes)),
+                mergeOperator(name),
+                Integer.parseInt(levels));
     }
 
     boolean hasCompactionFilter(String family) {

@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import static dev.multipaxos.rocksdb.Table.bytes;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -187,6 +189,86 @@ class RocksStoreTest {
             assertThatThrownBy(() -> other.install(7, List.of(), new ByteArrayInputStream(snapshot)))
                     .isInstanceOf(StoreFailedException.class)
                     .hasMessageContainingAll("delimiter \";\"", "delimiter \",\"");
+        }
+    }
+
+    /** JNI encodes a NUL and a surrogate pair in a string differently from UTF-8, and passes a char as one byte. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4})
+    void a_delimiter_that_is_not_utf8_survives_a_rollback(int choice) throws IOException {
+        RocksDB.loadLibrary();
+        try (StringAppendOperator operator = switch (choice) {
+            case 0 -> new StringAppendOperator("\0");
+            case 1 -> new StringAppendOperator(Character.toString(0x1F600));
+            case 2 -> new StringAppendOperator("§\0;");
+            case 3 -> new StringAppendOperator((char) 0xFF);
+            default -> new StringAppendOperator((char) 0);
+        }) {
+            RocksStore withoutOperator = store("a").withFamilies("lists");
+            RocksStore later = withoutOperator.withFamilyOptions((family, options) -> {
+                if (family.equals("lists")) {
+                    options.setMergeOperator(operator);
+                }
+            });
+            byte[] merged;
+            try (Table table = filled(later, 1)) {
+                table.write(transaction -> transaction.put("lists", bytes("k"), bytes("a")));
+                table.requestFlush().join();
+                table.write(transaction -> transaction.merge("lists", bytes("k"), bytes("b")));
+                merged = table.state().get("lists", bytes("k"));
+            }
+            try (Table withoutFamily = new Table(store("a"))) {
+                withoutFamily.start();
+            }
+            for (RocksStore release : List.of(later, withoutOperator, later)) {
+                try (Table table = new Table(release)) {
+                    table.start();
+                    assertThat(table.state().get("lists", bytes("k")))
+                            .isNotNull()
+                            .isEqualTo(merged);
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_recorded_delimiter_that_java_cannot_set_is_refused_and_not_rewritten() throws IOException {
+        filled(
+                        store("a").withFamilies("lists").withFamilyOptions((family, options) -> {
+                            if (family.equals("lists")) {
+                                options.setMergeOperator(new StringAppendOperator("<>"));
+                            }
+                        }),
+                        1)
+                .close();
+        Path database = directory.resolve("a/db-0");
+        Path file = Objects.requireNonNull(StoredOptions.of(database).file());
+        Files.writeString(file, Files.readString(file, ISO_8859_1).replace("<>", "ÿþ"), ISO_8859_1);
+
+        for (RocksStore release : List.of(store("a"), store("a").withFamilies("lists"))) {
+            try (Table table = new Table(release)) {
+                assertThatThrownBy(table::start).hasMessageContainingAll("\"lists\"", "Java API cannot create");
+            }
+        }
+        assertThat(StoredOptions.of(database).file()).isEqualTo(file);
+    }
+
+    @Test
+    void a_family_whose_comparator_has_a_name_that_is_not_utf8_can_be_rolled_back() throws IOException {
+        RocksDB.loadLibrary();
+        try (AbstractComparator numeric =
+                TextComparator.of("Å=\0" + Character.toString(0x1F600), TextComparator.NUMERIC)) {
+            RocksStore later = store("a").withFamilies("numbers").withFamilyOptions((family, options) -> {
+                if (family.equals("numbers")) {
+                    options.setComparator(numeric);
+                }
+            });
+            filled(later, 1).close();
+            for (RocksStore release : List.of(store("a"), later)) {
+                try (Table table = new Table(release)) {
+                    assertThat(table.start()).isEqualTo(1);
+                }
+            }
         }
     }
 
