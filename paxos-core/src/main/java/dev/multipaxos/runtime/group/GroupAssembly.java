@@ -336,7 +336,7 @@ public final class GroupAssembly {
                 identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed());
         feed = feed(metadata);
         clients.setFeed(feed::serve);
-        automaticMembership = start.address().isEmpty()
+        automaticMembership = environment.isHosted()
                 ? null
                 : new AutomaticMembership(
                         identity,
@@ -850,11 +850,6 @@ public final class GroupAssembly {
 
     public MembershipMonitor membershipMonitor() {
         return membershipMonitor;
-    }
-
-    /** {@return whether this member has an address of its own, unlike a member of a hosted group} */
-    boolean hasAddress() {
-        return automaticMembership != null;
     }
 
     public AutomaticMembership automaticMembership() {

@@ -450,7 +450,7 @@ public final class GroupRuntime<C, R> {
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the published state dates from the last tick
-        boolean mayJoin = why == null && assembly.hasAddress();
+        boolean mayJoin = why == null && !environment.isHosted();
         return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
