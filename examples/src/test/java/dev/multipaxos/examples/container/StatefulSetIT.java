@@ -185,7 +185,7 @@ class StatefulSetIT {
                     .untilAsserted(() -> assertThat(pod.log()).contains(phrases[0]));
             assertThat(pod.get("/live").code()).isEqualTo(200);
             assertThat(pod.get("/ready").code()).isEqualTo(503);
-            assertThat(pod.volume()).isEmptyDirectory();
+            assertThat(pod.volume().toFile().list()).containsExactly("LOCK");
         }
     }
 
