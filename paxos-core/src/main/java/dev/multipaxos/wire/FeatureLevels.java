@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes) {
 
     /** The feature level of this version of the library. */
-    public static final int KNOWN = 11;
+    public static final int KNOWN = 12;
 
     /** The levels that every version supports. */
     public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);
@@ -68,6 +68,12 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
 
     /** From this level on, the commands of a session are executed in the order of their sequence numbers. */
     public static final FeatureLevels ORDER = new FeatureLevels(10, 0, 0, 0);
+
+    /**
+     * A member of this level responds to link probes and reads fitness reports. Neither raises the level that the
+     * cluster requires of its members.
+     */
+    public static final FeatureLevels FLOW = new FeatureLevels(12, 0, 0, 0);
 
     private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
 
