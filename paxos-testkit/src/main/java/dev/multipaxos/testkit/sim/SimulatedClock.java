@@ -17,6 +17,7 @@ final class SimulatedClock implements TimeSource {
     private final double rate;
     private long wallAheadMillis;
     private long skippedMillis;
+    private long rewoundMicros;
 
     SimulatedClock(SimulatedCluster<?> simulation, int node, double rate) {
         this.simulation = simulation;
@@ -36,12 +37,20 @@ final class SimulatedClock implements TimeSource {
     }
 
     private long elapsedNanos() {
-        return (long) (simulation.now() * 1_000 * rate);
+        return (long) ((simulation.now() - rewoundMicros) * 1_000 * rate);
     }
 
     /** Moves the wall clock forward by the given duration, without simulating that period. */
     void skip(Duration time) {
         skippedMillis += time.toMillis();
+    }
+
+    /**
+     * Makes the clocks show an earlier time, until this method is called with 0. A step that the simulation runs at the
+     * end of a slow operation can then read the time at which the operation began.
+     */
+    void rewind(long micros) {
+        rewoundMicros = micros;
     }
 
     void setWallClock(long aheadMillis) {

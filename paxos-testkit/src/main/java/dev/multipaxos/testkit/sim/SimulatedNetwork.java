@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Carries checksummed frames between nodes, as a real transport does. A frame is delivered intact or not at all, and
  * may be delayed or duplicated. Connections use the real handshake. Unlike a real transport, this network may also
- * reorder frames.
+ * reorder frames. The capacity between two nodes is unlimited, unless they are given a {@link #link}.
  */
 final class SimulatedNetwork {
 
@@ -62,7 +62,11 @@ final class SimulatedNetwork {
      * A frame in flight. {@code frame} holds the bytes that will arrive. {@code life} identifies the sender's
      * incarnation, which changes at each restart. {@code again} specifies whether the frame is a duplicate.
      */
-    record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int life, boolean again) {}
+    record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int life, boolean again) {
+        Flight duplicate() {
+            return new Flight(number, from, to, parcel, frame, crc, life, true);
+        }
+    }
 
     /** Decides which frames are delivered. */
     interface Filter {
@@ -84,6 +88,7 @@ final class SimulatedNetwork {
     private final SplittableRandom random;
     private final boolean[][] cut; // by sender, receiver
     private final int[][] admitted; // by sender, receiver: the receiver's incarnation that admitted the sender
+    private final @Nullable SimulatedLink[][] links; // by sender, receiver
     private final long[] cloggedUntil; // by node
     private final List<@Nullable Late> late = new ArrayList<>(); // by node
     // The frames to and from a clogged node are held back for a while. These tasks resend them.
@@ -97,8 +102,39 @@ final class SimulatedNetwork {
         int nodes = nodesMax + 1;
         this.cut = new boolean[nodes][nodes];
         this.admitted = new int[nodes][nodes];
+        this.links = new SimulatedLink[nodes][nodes];
         this.cloggedUntil = new long[nodes];
         this.late.addAll(Collections.nCopies(nodes, null));
+    }
+
+    /** {@return the link that carries all further frames in one direction} A new link has no limit and no delay. */
+    SimulatedLink link(int from, int to) {
+        SimulatedLink link = links[from][to];
+        if (link == null) {
+            link = new SimulatedLink(simulation);
+            links[from][to] = link;
+        }
+        return link;
+    }
+
+    /** Reserves room for a frame, which must then be sent. Returns false if the connection's queue is full. */
+    boolean reserve(int from, int to, SimulatedLink.Lane lane, int frameBytes) {
+        SimulatedLink link = links[from][to];
+        return link == null || link.reserve(lane, frameBytes);
+    }
+
+    /** Discards the frames that wait on the connections in one direction, because the connections have closed. */
+    void discardQueued(int from, int to) {
+        SimulatedLink link = links[from][to];
+        if (link != null) {
+            link.reconnect();
+        }
+    }
+
+    /** {@return the two round trips that opening a connection takes} */
+    private long handshakeMicros(int from, int to) {
+        SimulatedLink link = links[from][to];
+        return link == null ? 0 : 4 * link.delayMicros();
     }
 
     // ---- fault injection ----
@@ -219,7 +255,7 @@ final class SimulatedNetwork {
         }
         int most = simulation.isCalm() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
         simulation.at(
-                simulation.now() + 1 + random.nextInt(most),
+                simulation.now() + 1 + random.nextInt(most) + handshakeMicros(connector.node().id(), peer),
                 Event.Kind.DIAL,
                 connector.node(),
                 connector.node().life(),
@@ -346,28 +382,41 @@ final class SimulatedNetwork {
 
     // ---- frames ----
 
-    void send(int from, int to, Parcel parcel) {
+    void send(int from, int to, SimulatedLink.Lane lane, Parcel parcel) {
+        SimulatedLink link = links[from][to];
         Bytes frame = parcel.frame();
         int crc = crc(frame);
         Bytes carried = frame;
         long number = simulation.sent(from, to, parcel);
         if (happens(Fault.LOSS)) {
             lost(number, from, to, parcel, "loss");
+            if (link != null) {
+                link.release(lane, frame.length());
+            }
             return;
         }
-        long due = simulation.now() + delay();
+        int delay = delay();
         if (happens(Fault.FLIPPED_BYTES)) {
             byte[] changed = frame.toArray();
             changed[random.nextInt(changed.length)] ^= (byte) (1 << random.nextInt(8));
             carried = Bytes.wrap(changed);
         }
         int life = simulation.node(from).life();
-        carry(new Flight(number, from, to, parcel, carried, crc, life, false), due);
+        Flight flight = new Flight(number, from, to, parcel, carried, crc, life, false);
+        if (link == null) {
+            launch(flight, simulation.now() + delay);
+        } else {
+            link.send(lane, frame.length(), arrival -> launch(flight, arrival + delay));
+        }
+    }
+
+    private void launch(Flight flight, long due) {
+        carry(flight, due);
         // Only protocol messages are duplicated. A command that is forwarded to the leader must arrive at most once. A
         // node relies on this when it reports that a command was definitely not applied.
-        if (parcel.message() != null && happens(Fault.DUPLICATION)) {
+        if (flight.parcel.message() != null && happens(Fault.DUPLICATION)) {
             carry(
-                    new Flight(number, from, to, parcel, carried, crc, life, true),
+                    flight.duplicate(),
                     due + latency.frameMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
         }
     }

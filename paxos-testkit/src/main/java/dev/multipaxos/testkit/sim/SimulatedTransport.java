@@ -72,6 +72,7 @@ abstract class SimulatedTransport implements Transport {
     public void disconnect(int peer) {
         wanted.remove(peer);
         unflushed.removeIf(frame -> frame.peer == peer);
+        network.discardQueued(node.id(), peer);
         if (links.remove(peer)) {
             network.notifyDisconnected(this, peer);
         }
@@ -109,12 +110,14 @@ abstract class SimulatedTransport implements Transport {
 
     void linked(SimulatedProcess peer) {
         links.add(peer.id());
+        network.discardQueued(node.id(), peer.id());
         receiver().onPeerConnected(peer.id());
     }
 
     /** Handles the loss of the remote end of a link. */
     void unlinked(int peer) {
         if (links.remove(peer)) {
+            network.discardQueued(node.id(), peer);
             receiver().onPeerDisconnected(peer);
         }
     }
@@ -127,7 +130,11 @@ abstract class SimulatedTransport implements Transport {
             return false;
         }
         if (network.filter.passes(node.id(), peer, frame)) {
-            unflushed.add(new Unflushed(peer, () -> network.send(node.id(), peer, parcel)));
+            SimulatedLink.Lane lane = SimulatedLink.Lane.of(frame.length());
+            if (!network.reserve(node.id(), peer, lane, frame.length())) {
+                return false;
+            }
+            unflushed.add(new Unflushed(peer, () -> network.send(node.id(), peer, lane, parcel)));
         }
         return true;
     }
@@ -138,13 +145,14 @@ abstract class SimulatedTransport implements Transport {
     /** Does the same as {@link #parcel} for a frame of bulk data, which carries a part of a snapshot or of the log. */
     abstract SimulatedNetwork.Parcel bulkParcel(int peer, Bytes frame);
 
-    /** Sends over the ordinary link, because large frames do not delay other frames in a simulation. */
     @Override
     public boolean sendBulk(int peer, Bytes head, Bytes body) {
-        if (!isUp() || !links.contains(peer)) {
+        if (!isUp()
+                || !links.contains(peer)
+                || !network.reserve(node.id(), peer, SimulatedLink.Lane.BULK, head.length() + body.length())) {
             return false;
         }
-        network.send(node.id(), peer, bulkParcel(peer, frame(head, body)));
+        network.send(node.id(), peer, SimulatedLink.Lane.BULK, bulkParcel(peer, frame(head, body)));
         return true;
     }
 

@@ -1,0 +1,53 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+
+/** Counts commands, and takes its process's {@link ResourceProcess#applyMicros} for each. */
+final class CostlyMachine implements StateMachine<Bytes, Long> {
+
+    private final ResourceProcess process;
+    private final int group;
+    private long count;
+
+    CostlyMachine(ResourceProcess process, int group) {
+        this.process = process;
+        this.group = group;
+    }
+
+    /** {@return a command of the given size that carries the number of its call} */
+    static Bytes command(int call, int bytes) {
+        return Bytes.wrap(ByteBuffer.allocate(bytes).putInt(call).array());
+    }
+
+    @Override
+    public Long apply(Context at, Bytes command) {
+        process.spendApplyTime();
+        count++;
+        process.cluster.onApplied(ByteBuffer.wrap(command.array()).getInt(command.offset()), count);
+        process.cluster.onProgress(process.id(), group, count);
+        return count;
+    }
+
+    @Override
+    public Snapshot snapshot() {
+        long captured = count;
+        return out -> {
+            new DataOutputStream(out).writeLong(captured);
+            out.write(new byte[process.cluster.snapshotBytes]);
+        };
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        count = new DataInputStream(in).readLong();
+        in.skipNBytes(process.cluster.snapshotBytes);
+        process.cluster.onProgress(process.id(), group, count);
+    }
+}

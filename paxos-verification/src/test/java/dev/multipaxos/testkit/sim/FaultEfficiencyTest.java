@@ -1,0 +1,95 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
+import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+
+/**
+ * With default settings, commands keep succeeding through faults of the network and pauses. {@link EfficiencyTrial}
+ * describes how to select seeds and parameters.
+ */
+class FaultEfficiencyTest {
+
+    /** Proposes commands at a follower, and passes the leader to {@code fault} at the start of each of ten seconds. */
+    private static void check(EfficiencyTrial trial, ResourceCluster cluster, int pauseMillisMax, IntConsumer fault) {
+        cluster.roundTrip(trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 30) * MILLI + 200);
+        cluster.start();
+        int leader = cluster.leader();
+        int follower = cluster.others(leader).get(0);
+        long begun = cluster.now();
+        OpenLoopClient client = new OpenLoopClient(cluster, () -> follower, trial.draw("commandBytes", 10, 2_000), 50);
+
+        for (int second = 0; second < 10; second++) {
+            fault.accept(leader);
+            cluster.pass(SECOND);
+        }
+        long ended = cluster.now();
+        client.rate(0);
+        cluster.awaitCalls();
+
+        trial.atMost("pause in ms", cluster.calls().longestPauseMillis(begun, ended), pauseMillisMax);
+        trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+    }
+
+    @Test
+    void commands_succeed_through_pauses_of_300_ms() {
+        EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_500, leader -> {
+            cluster.node(1 + cluster.random.nextInt(3)).pauseUntil(cluster.now() + 300 * MILLI);
+        }));
+    }
+
+    @Test
+    void commands_succeed_although_frames_are_lost_silently() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            double loss = trial.draw("lossPercent", 1, 20) / 100.0;
+            check(trial, cluster, 3_000, leader -> cluster.network().enable(Fault.LOSS, loss, false));
+        });
+    }
+
+    @Test
+    void commands_succeed_although_connections_are_reset() {
+        EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_000, leader -> {
+            cluster.network().closeConnectionsTo(1 + cluster.random.nextInt(3));
+        }));
+    }
+
+    @Test
+    void commands_succeed_when_the_leader_is_cut_off_in_one_direction() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            boolean isDeaf = trial.draw("isDeaf", 0, 1) == 1;
+            check(trial, cluster, 2_000, leader -> {
+                for (int other : cluster.others(leader)) {
+                    cluster.network().cut(isDeaf ? other : leader, isDeaf ? leader : other);
+                }
+            });
+        });
+    }
+
+    @Test
+    void commands_succeed_when_the_leader_reaches_only_one_follower() {
+        EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 2_000, leader -> {
+            int other = cluster.others(leader).get(1);
+            cluster.network().cut(leader, other);
+            cluster.network().cut(other, leader);
+        }));
+    }
+
+    @Test
+    void a_leader_that_loses_power_is_replaced_within_three_election_timeouts() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            int leader = cluster.leader();
+            int follower = cluster.others(leader).get(0);
+            new OpenLoopClient(cluster, () -> follower, 100, 200);
+            cluster.pass(trial.draw("healthyMillis", 1_000, 2_000) * MILLI);
+            long begun = cluster.now();
+
+            cluster.node(leader).stop();
+            cluster.pass(2 * SECOND);
+
+            trial.atMost("pause in ms", cluster.calls().longestPauseMillis(begun, cluster.now()), 750);
+        });
+    }
+}

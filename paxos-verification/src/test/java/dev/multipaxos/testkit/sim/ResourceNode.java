@@ -1,0 +1,122 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.SteppedNode;
+import dev.multipaxos.spi.DurableStorage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A standalone node of a {@link ResourceCluster}. Its only group has the number 0. */
+final class ResourceNode extends ResourceProcess {
+
+    private @Nullable SteppedNode<Bytes, Long> node;
+
+    ResourceNode(ResourceCluster cluster, int id) {
+        super(cluster, id);
+    }
+
+    private SteppedNode<Bytes, Long> node() {
+        return requireNonNull(node, "the node was never started");
+    }
+
+    @Override
+    void open(DurableStorage disk) throws IOException {
+        SteppedNode<Bytes, Long> started = SteppedNode.start(
+                new NodeSettings<>(
+                        id(),
+                        1,
+                        cluster.membership(),
+                        "any:1",
+                        disk,
+                        transport(),
+                        cluster.timing,
+                        cluster.limits,
+                        cluster.retention,
+                        0,
+                        false,
+                        false,
+                        new NodeListener() {},
+                        new CostlyMachine(this, 0),
+                        Codec.bytes(),
+                        Codec.int64(),
+                        null,
+                        priority),
+                new Wiring() {
+                    @Override
+                    public TimeSource time() {
+                        return clock();
+                    }
+                });
+        node = started;
+        addApplyThread(started::hasChosen, () -> started.execute(Integer.MAX_VALUE));
+        addThread(BACKGROUND_STEP_MICROS, started::hasCatchUpRequests, started::serveCatchUpRequest);
+        addThread(BACKGROUND_STEP_MICROS, started::hasCaptured, started::writeSnapshot);
+        addThread(BACKGROUND_STEP_MICROS, started::hasTransfers, started::transfer);
+    }
+
+    @Override
+    boolean hasMail() {
+        return node().hasMail();
+    }
+
+    @Override
+    long nextTickNanos() {
+        return node().nextTickNanos();
+    }
+
+    @Override
+    void turn() {
+        node().turn();
+    }
+
+    @Override
+    boolean hasRecords() {
+        return node().hasRecords();
+    }
+
+    @Override
+    void write() throws IOException {
+        node().write();
+    }
+
+    @Override
+    void sync() throws IOException {
+        node().sync();
+    }
+
+    @Override
+    void idle() throws IOException {
+        node().idle();
+    }
+
+    @Override
+    Replica replica(int group) {
+        return node().replica();
+    }
+
+    @Override
+    CompletableFuture<Long> propose(int group, Bytes command, Duration deadline) {
+        return node().propose(command, deadline);
+    }
+
+    @Override
+    CompletableFuture<Long> snapshot(int group) {
+        return node().snapshot();
+    }
+
+    @Override
+    NodeHealth health() {
+        return node().status().health();
+    }
+}
