@@ -121,6 +121,19 @@ final class Campaign {
         }
     }
 
+    void onPromisePending(int node) {
+        election.onAnswer();
+        if (election.phase() == Election.Phase.FOLLOWING && acceptor.promised().node() == node) {
+            election.follow(); // Give the candidate time to finish.
+        }
+    }
+
+    void onCatchUpPending(int node) {
+        if (catchUp.onPending(node)) {
+            election.onFetchPending();
+        }
+    }
+
     private void preVote(Effects effects) {
         if (lease.bars(self)) {
             return; // A later tick retries the pre-vote.

@@ -41,8 +41,8 @@ final class CatchUp {
         this.log = log;
         this.learner = learner;
         this.chosenUpTo = new PerMember(members.seats(), 0);
-        this.above = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks());
-        this.lost = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks());
+        this.above = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks(), members::responseTicks);
+        this.lost = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks(), members::responseTicks);
     }
 
     /** Records the chosen prefix that a member reported. */
@@ -125,7 +125,17 @@ final class CatchUp {
         }
     }
 
+    /** Handles a node's report that its response is in transit, and returns whether this node awaits that response. */
+    boolean onPending(int node) {
+        int seat = members.seatOf(node);
+        boolean awaitsLost = lost.onPending(seat);
+        return above.onPending(seat) || awaitsLost;
+    }
+
     private int nextProvider(Fetch fetch) {
+        if (fetch.isPending() && chosenUpTo.of(fetch.asked()) > prefix(fetch)) {
+            return fetch.asked();
+        }
         for (int i = 1; i <= members.seats(); i++) {
             int seat = Math.floorMod(fetch.asked() + i, members.seats());
             if (reach(fetch, seat) > prefix(fetch)) {

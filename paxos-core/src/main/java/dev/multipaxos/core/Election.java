@@ -129,13 +129,17 @@ final class Election {
     }
 
     /**
-     * Returns T, which is extended during repeated elections. If an overloaded machine is causing the elections, more
-     * elections do not help: each one adds load, and a new leader does not make the machine faster. The extension
-     * shrinks again over time.
+     * Returns T, which is extended on slow links and during repeated elections. If an overloaded machine is causing the
+     * elections, more elections do not help: each one adds load, and a new leader does not make the machine faster.
+     * That extension shrinks again over time.
      */
     private int electionTicks() {
         long usual = (long) USUAL * REMEMBERED * parameters.electionTicks();
-        return (int) (parameters.electionTicks() + Math.max(0, recentElectionTicks - usual) / REMEMBERED);
+        return (int) (linkTicks() + Math.max(0, recentElectionTicks - usual) / REMEMBERED);
+    }
+
+    private int linkTicks() {
+        return parameters.electionTicks(members.responseTicks());
     }
 
     private void remember() {
@@ -242,7 +246,7 @@ final class Election {
         preVoted = ballot;
         granted = members.bit(self);
         countdown = timeout();
-        fetching = parameters.electionTicks();
+        fetching = linkTicks();
         heartbeat = parameters.heartbeatTicks();
     }
 
@@ -274,6 +278,13 @@ final class Election {
         }
     }
 
+    /** Keeps a leader from stepping down while the chosen values that it lacks are in transit. */
+    void onFetchPending() {
+        if (phase == Phase.LEADING) {
+            fetching = linkTicks();
+        }
+    }
+
     void lead(Ballot ballot) {
         phase = Phase.LEADING;
         released = Ballot.ZERO;
@@ -284,7 +295,7 @@ final class Election {
         // Add this node to the set, and keep the members that are already in it because they have sent promises.
         heard |= members.bit(self);
         countdown = electionTicks();
-        fetching = parameters.electionTicks();
+        fetching = linkTicks();
         heartbeat = parameters.heartbeatTicks();
     }
 
@@ -384,7 +395,7 @@ final class Election {
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {
             checkedAt = chosenUpTo;
-            fetching = parameters.electionTicks();
+            fetching = linkTicks();
         }
         boolean alone = voterSet().isPhase2Quorum(members.bit(self));
         return fetching == 0 || (countdown == 0 && !alone);

@@ -1,5 +1,7 @@
 package dev.multipaxos.core;
 
+import java.util.function.IntSupplier;
+
 /**
  * Tracks the fetch of one range of slots from other members: where the range starts, which member was asked, and when
  * to retry.
@@ -15,8 +17,9 @@ final class Fetch {
      * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
      * @param requestCount the number of requests that were sent for the slot {@code askedFrom}
+     * @param isPending whether the member has reported, since the last request, that its response is in transit
      */
-    record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount) {}
+    record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount, boolean isPending) {}
 
     /**
      * {@link #isUnanswered} becomes true after this many requests for the same slot. By then, this node has asked one
@@ -26,13 +29,17 @@ final class Fetch {
 
     private final int timeoutTicksMin;
     private final int timeoutTicksMax;
+    private final IntSupplier responseTicks;
     private int timeoutTicks;
     private int asked = -1;
     private long askedFrom;
     private int countdown;
     private int requestCount;
+    private boolean isPending;
 
-    Fetch(int timeoutTicksMin, int timeoutTicksMax) {
+    /** Creates a fetch that waits for its timeout plus the current {@link Members#responseTicks}. */
+    Fetch(int timeoutTicksMin, int timeoutTicksMax, IntSupplier responseTicks) {
+        this.responseTicks = responseTicks;
         this.timeoutTicksMin = timeoutTicksMin;
         this.timeoutTicksMax = timeoutTicksMax;
         this.timeoutTicks = timeoutTicksMin;
@@ -57,10 +64,25 @@ final class Fetch {
         return requestCount >= UNANSWERED_REQUESTS_MAX;
     }
 
+    boolean isPending() {
+        return isPending;
+    }
+
+    /** Handles a report that a response is in transit, and returns whether the report is from the asked member. */
+    boolean onPending(int seat) {
+        if (seat < 0 || seat != asked || askedFrom == 0) {
+            return false;
+        }
+        isPending = true;
+        requestCount = 0;
+        return true;
+    }
+
     /** Resets the fetch when no slot is missing. */
     void reset() {
         askedFrom = 0;
         requestCount = 0;
+        isPending = false;
         timeoutTicks = timeoutTicksMin;
         countdown = timeoutTicks;
     }
@@ -86,7 +108,8 @@ final class Fetch {
         asked = seat;
         requestCount = Math.min(askedFrom == next ? requestCount + 1 : 1, UNANSWERED_REQUESTS_MAX);
         askedFrom = next;
-        countdown = timeoutTicks;
+        isPending = false;
+        countdown = timeoutTicks + responseTicks.getAsInt();
     }
 
     /** Records that another part of the response is in flight. That part starts at slot {@code next}. */
@@ -105,7 +128,7 @@ final class Fetch {
     }
 
     State state() {
-        return new State(asked, askedFrom, timeoutTicks, countdown, requestCount);
+        return new State(asked, askedFrom, timeoutTicks, countdown, requestCount, isPending);
     }
 
     void restore(State state) {
@@ -114,5 +137,6 @@ final class Fetch {
         timeoutTicks = state.timeoutTicks();
         countdown = state.countdown();
         requestCount = state.requestCount();
+        isPending = state.isPending();
     }
 }

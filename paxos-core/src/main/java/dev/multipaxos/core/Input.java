@@ -210,4 +210,28 @@ public sealed interface Input {
      * @param defers whether notifications are deferred
      */
     record Defer(boolean defers) implements Input {}
+
+    /**
+     * Reports how long the members on which this replica depends take to respond. The replica lengthens its timeouts
+     * accordingly. The time is 0 at first. It affects only liveness, and never the duration of a lease.
+     *
+     * @param ticks the time within which nearly all responses arrive
+     */
+    record ResponseTime(int ticks) implements Input {}
+
+    /**
+     * Reports that a promise with many values is in transit between this replica and another node. The candidate and
+     * the acceptor both keep waiting for it, instead of starting another election.
+     *
+     * @param node the other node
+     */
+    record PromisePending(int node) implements Input {}
+
+    /**
+     * Reports that the values which this replica has requested from a node are in transit. The replica keeps waiting
+     * for that node, instead of asking another.
+     *
+     * @param node the node that sends the values
+     */
+    record CatchUpPending(int node) implements Input {}
 }

@@ -61,7 +61,7 @@ final class LeadershipTransfer {
         if (eligibleSuccessors() == 0) {
             abandon();
         } else {
-            remainingTicks = parameters.electionTicks();
+            remainingTicks = parameters.electionTicks(members.responseTicks());
             proposer.close();
         }
     }

@@ -57,6 +57,8 @@ final class Members {
     private VoterSet former = NO_VOTERS; // These three fields are derived from the membership state in register.
     private VoterSet present = NO_VOTERS;
     private long presentFrom;
+    // See Input.ResponseTime. The driver measures this time and supplies it, so it is not part of state().
+    private int responseTicks;
 
     /**
      * Creates the tracker from the membership state at a slot.
@@ -101,6 +103,15 @@ final class Members {
             seats |= 1L << seatOfMember(configuration.member(i));
         }
         return new VoterSet(seats, configuration.quorums(), configuration.zones(this::bit));
+    }
+
+    /** Returns the ticks within which the members nearly always respond; 0 on a local network. */
+    int responseTicks() {
+        return responseTicks;
+    }
+
+    void setResponseTicks(int ticks) {
+        responseTicks = Math.max(0, ticks);
     }
 
     // ---- seats

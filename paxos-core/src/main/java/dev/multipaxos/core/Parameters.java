@@ -196,6 +196,18 @@ public record Parameters(
         require(electionGrowthMax >= 1, "electionGrowthMax must be at least 1 but is " + electionGrowthMax);
     }
 
+    /**
+     * Returns the election timeout for members that take the given time to respond. A lost packet delays the heartbeats
+     * by about three response times. The configured timeout already allows for a delay of one heartbeat interval.
+     *
+     * @param responseTicks see {@link Input.ResponseTime}
+     * @return the timeout in ticks, which is never less than {@link #electionTicks()}
+     */
+    public int electionTicks(int responseTicks) {
+        long extension = Math.max(0, 3L * responseTicks - heartbeatTicks);
+        return (int) Math.min(electionTicks + extension, (long) ELECTION_GROWTH_MAX * electionTicks);
+    }
+
     /** Returns the approximate maximum size of one response, across all its chunks. */
     int answerBytes() {
         return CHUNKS_PER_RESPONSE * chunkBytes;

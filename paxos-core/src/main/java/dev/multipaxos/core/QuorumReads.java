@@ -96,7 +96,7 @@ final class QuorumReads {
     /** Starts a round for the waiting reads, and releases the reads whose round is complete. */
     void endTurn(Effects effects) {
         if (!waiting.isEmpty() && asking.size() < ROUNDS_MAX) {
-            asking.add(ask(waiting, timeoutTicks, effects));
+            asking.add(ask(waiting, timeoutTicks + members.responseTicks(), effects));
             waiting = new ArrayList<>();
         }
         for (ListIterator<Round> each = asking.listIterator(); each.hasNext(); ) {

@@ -87,7 +87,7 @@ final class Reconfiguration {
     /** Records that a node has responded to this leader. */
     void hear(int node) {
         if (wanted != null) {
-            responseTicks.set(members.seatOf(node), parameters.electionTicks());
+            responseTicks.set(members.seatOf(node), parameters.electionTicks(members.responseTicks()));
         }
     }
 

@@ -282,6 +282,12 @@ public final class Replica {
             compaction.shed(effects);
         } else if (input instanceof Input.Defer defer) {
             defers = defer.defers();
+        } else if (input instanceof Input.ResponseTime time) {
+            members.setResponseTicks(time.ticks());
+        } else if (input instanceof Input.PromisePending pending) {
+            campaign.onPromisePending(pending.node());
+        } else if (input instanceof Input.CatchUpPending pending) {
+            campaign.onCatchUpPending(pending.node());
         }
         learner.advance(effects);
     }

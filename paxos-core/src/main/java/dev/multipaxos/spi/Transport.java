@@ -113,6 +113,15 @@ public interface Transport extends AutoCloseable {
         void onPeerDisconnected(int node);
 
         /**
+         * Reports that frames to a reachable node may have been lost, because an additional connection to that node
+         * has failed. The node then sends them again without first probing the link. A transport need not make this
+         * call, and a wrong report is safe.
+         *
+         * @param node the id of the node
+         */
+        default void onFramesLost(int node) {}
+
+        /**
          * Reports that the process of a node appears to have ended: its connection was closed, and its address rejected
          * the next attempt to connect. If that node was the leader, the other members elect a new leader without
          * waiting for the election timeout. A transport need not make this call, and a wrong report is safe.
@@ -318,9 +327,10 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Queues a frame for a node. A transport may send long frames on a separate connection, so that they do not delay
-     * heartbeats and votes. A short frame may therefore overtake a long frame, and long frames may overtake each other
-     * while that connection opens or closes. Otherwise frames arrive in the order in which they were sent.
+     * Queues a frame for a node. A transport may send long frames (over 16 KiB) on a separate connection, so that they
+     * do not delay heartbeats and votes. A short frame may therefore overtake a long frame, and long frames may
+     * overtake each other while that connection opens or closes. Otherwise frames arrive in the order in which they
+     * were sent. The node relies on this order to tell a lost frame from a delayed one, but not for safety.
      *
      * @param node the id of the node
      * @param head the first part of the frame

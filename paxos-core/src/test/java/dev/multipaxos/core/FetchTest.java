@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class FetchTest {
 
-    private final Fetch fetch = new Fetch(3, 40);
+    private final Fetch fetch = new Fetch(3, 40, () -> 0);
 
     /** {@return the number of ticks until the missing slot is requested, capped at 1,000} */
     private int ticksUntilRequest() {

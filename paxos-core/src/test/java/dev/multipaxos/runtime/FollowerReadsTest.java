@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
+import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
@@ -30,8 +31,10 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.session.ClientSession;
@@ -74,8 +77,9 @@ class FollowerReadsTest {
             new Meters(1, TimeSource.SYSTEM));
     private final JournalWriter journal =
             new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), mailbox);
+    private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
     private final PendingReads reads = new PendingReads(
-            new Outbox(port(Transport.class), IDENTITY, journal, node -> false),
+            new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links),
             apply,
             new LeaseClock(TimeSource.SYSTEM, 0, 0),
             1_000,
@@ -133,7 +137,7 @@ class FollowerReadsTest {
 
     @Test
     void send_returns_false_if_the_transport_drops_the_request() {
-        Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false);
+        Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links);
         assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(77))).isTrue();
         isConnected = false;
         assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(78))).isFalse();

@@ -7,6 +7,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
@@ -35,8 +36,10 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.session.ClientSession;
@@ -140,7 +143,7 @@ class LeasedReadsTest {
             mailbox,
             new Meters(1, TimeSource.SYSTEM));
     private final PendingReads reads = new PendingReads(
-            new Outbox(unused(Transport.class), IDENTITY, journal(), node -> false), apply, clock, 1_000, 1_000, 1);
+            new Outbox(unused(Transport.class), IDENTITY, journal(), node -> false, new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM))), apply, clock, 1_000, 1_000, 1);
     private final Ports ports = new Ports();
     private final Driver driver = new Driver(
             new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT.withLease(100, 90), Durable.EMPTY),

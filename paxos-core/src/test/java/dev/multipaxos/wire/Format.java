@@ -108,6 +108,8 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(peer("ServiceResponse", Samples::serviceResponse));
         all.add(peer("PinRequest", Samples::pinRequest));
         all.add(peer("PinReply", Samples::pinReply));
+        all.add(peer("Probe", Samples::probe));
+        all.add(peer("ResponsePending", Samples::responsePending));
         all.add(peer("Addresses", Samples::addresses));
         all.add(peer("ChangeMembers", Samples::changeMembers));
         all.add(peer("ChangeProgress", Samples::changeProgress));

@@ -209,6 +209,9 @@ class GoldenBytesTest {
         }
         peer(all, "PinRequest", new ControlMessage.PinRequest());
         peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
+        peer(all, "Probe", new ControlMessage.Probe(-5, false, false, 0));
+        peer(all, "Probe response", new ControlMessage.Probe(5, true, true, 7));
+        peer(all, "ResponsePending", new ControlMessage.ResponsePending(true));
         peer(all, "Addresses", new ControlMessage.Addresses(CONTACTS));
         peer(all, "ChangeMembers", new ControlMessage.ChangeMembers(WISH));
         peer(all, "ChangeProgress", new ControlMessage.ChangeProgress(PROGRESS));

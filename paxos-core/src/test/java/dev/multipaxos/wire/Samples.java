@@ -402,6 +402,14 @@ final class Samples {
         return new ControlMessage.PinReply(anyLong());
     }
 
+    ControlMessage.Probe probe() {
+        return new ControlMessage.Probe(anyLong(), random.nextInt(8) == 0, random.nextBoolean(), number());
+    }
+
+    ControlMessage.ResponsePending responsePending() {
+        return new ControlMessage.ResponsePending(random.nextBoolean());
+    }
+
     Hello.Member member() {
         return new Hello.Member(
                 id(),

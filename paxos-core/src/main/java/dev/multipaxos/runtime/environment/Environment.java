@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.environment;
 
 import dev.multipaxos.NodeListener;
+import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.journal.JournalJob;
@@ -10,6 +11,8 @@ import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +65,11 @@ public interface Environment {
      * arguments.
      */
     LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions);
+
+    /** {@return the links to the member's peers} Called once, with the clock of the member's event loop. */
+    default PeerLinks links(Timing timing, TurnClock clock) {
+        return new PeerLinks(timing, clock);
+    }
 
     /** {@return the fingerprint of the code that the process runs} */
     BuildFingerprint program();

@@ -247,7 +247,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onReachable(PeerGate.Reachable peer) {
         if (peer.connected()) {
-            if (parts.handshake().levels(peer.node()).covers(FeatureLevels.MEMBERS)) {
+            FeatureLevels levels = parts.handshake().levels(peer.node());
+            parts.outbox().links().onConnected(peer.node(), levels.covers(FeatureLevels.FLOW));
+            if (levels.covers(FeatureLevels.MEMBERS)) {
                 parts.outbox()
                         .send(
                                 peer.node(),
@@ -257,9 +259,15 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.leaderCalls().onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
+            parts.outbox().links().onDisconnected(peer.node());
             parts.addresses().lost(peer.node());
             parts.listener().peerDisconnected(peer.node());
         }
+    }
+
+    @Override
+    public void onFramesLost(int node) {
+        parts.outbox().links().onFramesLost(node);
     }
 
     @Override

@@ -32,6 +32,7 @@ import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.FlowControl;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
@@ -62,6 +63,7 @@ public final class EventLoop {
             Applier apply,
             CommandCheck check,
             Outbox outbox,
+            FlowControl flow,
             Handshake handshake,
             Supplier<Set<Integer>> connected,
             BootstrapBarrier founding,
@@ -270,6 +272,7 @@ public final class EventLoop {
 
     /** Advances the protocol's time by the given number of ticks, which may be zero. */
     public void pass(long ticks, long nowNanos) {
+        parts.flow().updateTimeouts(driver);
         for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
             driver.handle(TICK);
         }
@@ -284,12 +287,18 @@ public final class EventLoop {
         expireCalls(nowNanos);
         parts.apply().flushLazyTasks();
         parts.snapshots().sweep();
+        parts.flow().sweep(replica);
         parts.featureLevelUpgrade().scheduleCheck();
         leadership.retry();
         parts.divergenceDetector().sweep(nowNanos);
         parts.leaderCalls().retry(nowNanos);
         monitors.changes().sweep(nowNanos);
         monitors.witnessSnapshots().sweep(nowNanos);
+    }
+
+    /** Sends the probes that are due. Called periodically if this member owns the process's connections. */
+    public void probeLinks() {
+        parts.outbox().links().probe(parts.outbox(), replica.register());
     }
 
     /**

@@ -64,10 +64,12 @@ import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.FlowControl;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.snapshot.JournalTrim;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
@@ -117,6 +119,7 @@ public final class GroupAssembly {
     private final AddressBook addresses;
     private final PeerGate gate;
     private final Outbox outbox;
+    private final FlowControl flow;
 
     // the state machine and the calls that wait for it
     private final PendingProposals proposals;
@@ -200,7 +203,14 @@ public final class GroupAssembly {
             handshake.require(votedFor);
         }
         gate = new PeerGate(handshake, journal, mailbox);
-        outbox = new Outbox(settings.transport(), identity, journal, handshake::isLagging);
+        clock = new TurnClock(time);
+        outbox = new Outbox(
+                settings.transport(),
+                identity,
+                journal,
+                handshake::isLagging,
+                environment.links(settings.timing(), clock));
+        flow = new FlowControl(outbox, handshake::levels, settings.timing(), settings.limits().alpha());
 
         ClientSession<ProposeCall<?>> session =
                 new ClientSession<>(wiring.sessions().window());
@@ -258,7 +268,6 @@ public final class GroupAssembly {
         DivergenceDetector divergenceDetector = divergenceDetector(wiring);
         featureLevelUpgrade = newFeatureLevelUpgrade();
 
-        clock = new TurnClock(time);
         leadership = new Leadership(
                 node,
                 new Leadership.Parts(
@@ -375,6 +384,7 @@ public final class GroupAssembly {
                         storage,
                         apply,
                         outbox,
+                        flow,
                         handshake,
                         addresses,
                         connected,
@@ -429,6 +439,7 @@ public final class GroupAssembly {
                         apply,
                         check,
                         outbox,
+                        flow,
                         handshake,
                         connected,
                         founding,
@@ -547,7 +558,7 @@ public final class GroupAssembly {
         return new Driver(
                 replica,
                 wiring.journal(storage, this::reportDurable),
-                wiring.network(outbox),
+                wiring.network(flow),
                 wiring.application(new Application(node, time, apply, reads, reader)));
     }
 
@@ -802,6 +813,10 @@ public final class GroupAssembly {
 
     public AddressBook addresses() {
         return addresses;
+    }
+
+    public PeerLinks links() {
+        return outbox.links();
     }
 
     public PeerGate gate() {

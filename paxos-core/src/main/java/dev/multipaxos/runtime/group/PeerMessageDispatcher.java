@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Forwarder;
@@ -24,6 +23,7 @@ import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.FlowControl;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -54,6 +54,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             JournalQueue storage,
             Applier apply,
             Outbox outbox,
+            FlowControl flow,
             Handshake handshake,
             AddressBook addresses,
             Supplier<Set<Integer>> connected,
@@ -88,6 +89,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     private final StateSources sources;
     private int sender; // the sender of the frame that is being read
     private boolean wasEdge;
+    private boolean wasProbe;
     private long lastFrameNanos;
     private long requests;
     private Participation participation = Participation.FULL;
@@ -123,7 +125,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         return requests;
     }
 
-    /** {@return when the last frame arrived} */
+    /** {@return when the last frame arrived} A probe does not count, because peers also probe a removed node. */
     long lastFrameNanos() {
         return lastFrameNanos;
     }
@@ -132,12 +134,13 @@ final class PeerMessageDispatcher implements PeerFrames {
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
         wasEdge = false;
-        lastFrameNanos = clock.nowNanos();
+        wasProbe = false;
         try {
             PeerCodec.decode(frame.frame(), this);
         } catch (WireException e) {
             refuse("the frame cannot be decoded: " + e.getMessage());
         }
+        lastFrameNanos = wasProbe ? lastFrameNanos : clock.nowNanos();
     }
 
     /** Drops an invalid frame, and logs a warning the first time that each kind of problem occurs. */
@@ -188,7 +191,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (!sources.admits(envelope.from(), message)) {
             refused.incrementAndGet();
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
-            parts.driver().handle(new Input.Received(envelope.from(), envelope.storageId(), message));
+            parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
         }
     }
 
@@ -257,8 +260,13 @@ final class PeerMessageDispatcher implements PeerFrames {
     public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
         int from = envelope.from();
         wasEdge = true;
+        wasProbe = controlMessage instanceof ControlMessage.Probe;
         if (!isAdmitted(envelope)) {
             return;
+        } else if (controlMessage instanceof ControlMessage.Probe probe) {
+            parts.outbox().links().onProbe(from, probe, parts.storage().writingNanos(), parts.outbox());
+        } else if (controlMessage instanceof ControlMessage.ResponsePending notice) {
+            parts.flow().onResponsePending(from, notice, parts.driver());
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
             parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
@@ -16,9 +17,12 @@ import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.node.NodeRuntime;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -112,6 +116,11 @@ final class GroupEnvironment implements Environment {
                 new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
         clock.readRarely(() -> time.nanoTime() / 1_000_000);
         return clock;
+    }
+
+    @Override
+    public PeerLinks links(Timing timing, TurnClock clock) {
+        return host.catalogRuntime().group().assembly().links().forGroup(Placement::hostOf, clock);
     }
 
     @Override

@@ -229,6 +229,11 @@ final class HostTransport implements Transport {
         }
 
         @Override
+        public void onFramesLost(int host) {
+            catalog.onFramesLost(host);
+        }
+
+        @Override
         public void onPeerExited(int host) {
             catalog.onPeerExited(host);
         }

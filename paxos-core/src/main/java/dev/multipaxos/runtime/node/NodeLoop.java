@@ -161,6 +161,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
 
     private void sweep(long nowNanos) {
         loop.sweep(nowNanos);
+        loop.probeLinks();
         seedCheck.sweep(replica.register().isMember(replica.self()), nowNanos);
         seeds.sweep(members.isMissingSome(), nowNanos);
         isolationDetector.sweep(loop.lastFrameNanos());

@@ -3,7 +3,6 @@ package dev.multipaxos.runtime.peer;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -17,37 +16,46 @@ import java.util.function.IntPredicate;
  * Adds an envelope (header) to each message and sends the message. One flush covers any number of messages. Owned by
  * the event loop.
  */
-public final class Outbox implements Driver.Network {
+public final class Outbox {
 
     private final Transport transport;
     private final NodeIdentity identity;
     private final JournalWriter storage;
     private final IntPredicate isLagging;
+    private final PeerLinks links;
 
     private boolean needsFlush;
+    private boolean wasQueued; // The transport's result for the last protocol message.
 
     /**
      * Creates an outbox.
      * @param storage provides the journal position for each envelope
      * @param isLagging tests whether a peer lacks the required feature levels, in which case no messages are sent to it
      */
-    public Outbox(Transport transport, NodeIdentity identity, JournalWriter storage, IntPredicate isLagging) {
+    public Outbox(Transport transport, NodeIdentity identity, JournalWriter storage, IntPredicate isLagging, PeerLinks links) {
+        this.links = links;
         this.isLagging = isLagging;
         this.transport = transport;
         this.identity = identity;
         this.storage = storage;
     }
 
-    @Override
-    public void send(int to, Message message) {
+    /** {@return the links on which the messages travel} Any thread may call this. */
+    public PeerLinks links() {
+        return links;
+    }
+
+    /** Sends a message of the consensus protocol. Returns false if it was dropped immediately. */
+    boolean offer(int to, Message message) {
         boolean inVain =
                 // If this node's disk is full, the node would be unable to store the response to a catch-up request.
                 message instanceof Message.CatchUpRequest && storage.space().isFull();
         if (inVain || isLagging.test(to)) {
-            return;
+            return false;
         }
         needsFlush = true;
-        OutOfLine.run(() -> transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
+        OutOfLine.run(() -> wasQueued = transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
+        return wasQueued;
     }
 
     /** Sends a message outside the consensus protocol. Returns false if it was dropped immediately. */
@@ -72,7 +80,6 @@ public final class Outbox implements Driver.Network {
         transport.closeClient(connection);
     }
 
-    @Override
     public void flush() {
         if (needsFlush) {
             needsFlush = false;

@@ -31,6 +31,9 @@ public interface PeerEvents {
     /** A member connected or disconnected. */
     void onReachable(PeerGate.Reachable peer);
 
+    /** Frames to a member were lost with a connection, although the member is still reachable. */
+    void onFramesLost(int node);
+
     /** A member's process appears to have ended. */
     void onPeerExited(int node);
 }

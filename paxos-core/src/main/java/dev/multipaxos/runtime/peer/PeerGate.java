@@ -179,6 +179,11 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     @Override
+    public void onFramesLost(int node) {
+        mailbox.add(loop -> loop.onFramesLost(node));
+    }
+
+    @Override
     public void onPeerExited(int node) {
         mailbox.add(new Exited(node));
     }

@@ -214,6 +214,11 @@ public final class EarlyTransport implements Transport {
         }
 
         @Override
+        public void onFramesLost(int node) {
+            receiver().onFramesLost(node);
+        }
+
+        @Override
         public void onPeerExited(int node) {
             receiver().onPeerExited(node);
         }

@@ -193,6 +193,27 @@ public sealed interface ControlMessage {
      */
     record PinReply(long storageId) implements ControlMessage {}
 
+    /**
+     * Measures a link. The response shows that the earlier frames of the same length class have left the link.
+     *
+     * @param sentNanos when the probe was sent, on its sender's clock; the response copies the value
+     * @param isLong whether the probe is padded, so that it travels with the long frames
+     * @param writeNanos in a response, how long the responder's current journal write has taken so far
+     */
+    record Probe(long sentNanos, boolean isLong, boolean isResponse, long writeNanos) implements ControlMessage {
+        /** The size of a long probe's body. */
+        public static final int PADDING_BYTES = 16 << 10;
+
+        private static final Bytes PADDING = Bytes.wrap(new byte[PADDING_BYTES]);
+
+        Bytes body() {
+            return isLong && !isResponse ? PADDING : Bytes.EMPTY;
+        }
+    }
+
+    /** Reports that a large response is in transit: a promise, or otherwise the response to a catch-up request. */
+    record ResponsePending(boolean isPromise) implements ControlMessage {}
+
     /** The node addresses known to the sender. Sent on each new connection to a peer that supports this message. */
     record Addresses(List<Contact> contacts) implements ControlMessage {
         /** Copies the list. */

@@ -93,6 +93,10 @@ final class ControlMessageFields {
             return ServiceFields.of(request);
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             return ServiceFields.of(response);
+        } else if (controlMessage instanceof ControlMessage.Probe probe) {
+            return LinkFields.of(probe);
+        } else if (controlMessage instanceof ControlMessage.ResponsePending notice) {
+            return LinkFields.of(notice);
         }
         return ofStorages(controlMessage);
     }
@@ -205,6 +209,12 @@ final class ControlMessageFields {
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(
                         RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+            }
+            case PeerHead.PROBE_FIELD_NUMBER -> {
+                return LinkFields.readProbe(in, body);
+            }
+            case PeerHead.RESPONSE_PENDING_FIELD_NUMBER -> {
+                return LinkFields.readResponsePending(in);
             }
             case PeerHead.SERVICE_REQUEST_FIELD_NUMBER -> {
                 return ServiceFields.readRequest(in, body);

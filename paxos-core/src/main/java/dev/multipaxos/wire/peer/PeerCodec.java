@@ -81,6 +81,8 @@ public final class PeerCodec {
             return request.payload();
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             return response.payload();
+        } else if (controlMessage instanceof ControlMessage.Probe probe) {
+            return probe.body();
         }
         return controlMessage instanceof ControlMessage.SnapshotChunk chunk ? chunk.bytes() : Bytes.EMPTY;
     }

@@ -64,6 +64,12 @@ final class LeakCheckExclusions {
             storage.verify.SegmentScrub *
             storage.verify.SnapshotScrub *
             storage.io.ReadBuffer *
+            # flow control, which keeps a fixed amount of state for each peer
+            runtime.peer.FlowControl followers responseTicks
+            runtime.peer.FollowerFlow answerBytes
+            runtime.peer.LinkState interruptions
+            runtime.peer.PeerLinks links
+            runtime.peer.SentSlots *
             # failures since the last success
             runtime.calls.PendingProposals openings
             runtime.snapshot.Repair failures pause

@@ -155,6 +155,7 @@ final class SimulatedWiring implements Wiring {
                 }
                 node.transport().nextMessage(message);
                 network.send(to, message);
+                node.transport().nextMessage(null); // Flow control may have dropped the message.
             }
 
             @Override

@@ -1,0 +1,190 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Message.Accept;
+import dev.multipaxos.core.Message.CatchUpReply;
+import dev.multipaxos.core.Message.CatchUpRequest;
+import dev.multipaxos.core.Message.Prepare;
+import dev.multipaxos.core.Message.Promise;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage.ResponsePending;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets each value cross a link once ({@code docs/internals/protocol.md}, Retransmission). The protocol repeats its
+ * requests on a timer, because it knows nothing about links. This class drops a repetition while the earlier copy may
+ * still be in transit. The protocol tolerates the loss of any message, so only liveness depends on this class. Owned by
+ * the event loop.
+ */
+public final class FlowControl implements Driver.Network {
+
+    /** A smaller response is repeated freely, because it costs little more than a probe. */
+    private static final int CHEAP_BYTES_MAX = 1_024;
+
+    /** A member whose last response was at least this large is far behind. A full response is twice as large. */
+    private static final int FAR_BYTES = 1 << 20;
+
+    private final Outbox outbox;
+    private final PeerLinks links;
+    private final IntFunction<FeatureLevels> levels;
+    private final long electionNanos;
+    private final long tickNanos;
+    private final int alpha;
+    private final List<FollowerFlow> followers = new ArrayList<>(0);
+
+    // The slots of the promise that was last sent with values, and the ballot of that promise.
+    private @Nullable SentSlots promise;
+    private Ballot promiseBallot = Ballot.ZERO;
+    private int responseTicks;
+
+    /**
+     * Creates the flow control of one member of a group.
+     *
+     * @param levels supplies the feature levels that a peer supports
+     * @param alpha the pipeline window, in slots
+     */
+    public FlowControl(Outbox outbox, IntFunction<FeatureLevels> levels, Timing timing, int alpha) {
+        this.outbox = outbox;
+        this.links = outbox.links();
+        this.levels = levels;
+        this.electionNanos = timing.electionTimeout().toNanos();
+        this.tickNanos = timing.tick().toNanos();
+        this.alpha = alpha;
+    }
+
+    @Override
+    public void send(int to, Message message) {
+        if (message instanceof Accept accept) {
+            FollowerFlow follower = follower(to);
+            if (follower.takes(accept, links) && outbox.offer(to, accept)) {
+                follower.values().add(accept.slot(), accept.slot(), accept.value().bytes());
+            }
+        } else if (message instanceof CatchUpReply reply && !reply.values().isEmpty()) {
+            sendChosen(to, reply);
+        } else if (outbox.offer(to, message) && message instanceof Promise chunk) {
+            onPromiseSent(to, chunk);
+        }
+    }
+
+    private void sendChosen(int to, CatchUpReply reply) {
+        FollowerFlow follower = follower(to);
+        int bytes = frameBytes(reply.values());
+        if (outbox.offer(to, reply)) {
+            if (follower.answerBytes() == 0 && bytes > CHEAP_BYTES_MAX) {
+                announce(to, false); // Otherwise the member would soon ask another member for the same slots.
+            }
+            follower.onAnswer(bytes);
+            follower.values().add(reply.fromSlot(), reply.fromSlot() + reply.values().size() - 1, bytes);
+        }
+    }
+
+    private void onPromiseSent(int to, Promise chunk) {
+        int bytes = frameBytes(chunk.entries().stream().map(Message.Entry::value).toList());
+        if (bytes <= CHEAP_BYTES_MAX) {
+            return;
+        }
+        if (promise == null || !chunk.ballot().equals(promiseBallot)) {
+            promise = new SentSlots(links.link(to));
+            promiseBallot = chunk.ballot();
+        }
+        promise.add(chunk.coveredFrom(), chunk.entries().get(chunk.entries().size() - 1).slot(), bytes);
+    }
+
+    /** Returns an upper bound on the size of the values in a frame, including their entries in the header. */
+    private static int frameBytes(List<Value> values) {
+        int bytes = 0;
+        for (Value value : values) {
+            bytes += value.bytes() + 64;
+        }
+        return bytes;
+    }
+
+    @Override
+    public void flush() {
+        outbox.flush();
+    }
+
+    /** Passes a message to the protocol, unless it repeats a request whose response is still in transit. */
+    public void receive(int from, long storage, Message message, Driver driver) {
+        Replica replica = driver.replica();
+        if (message instanceof CatchUpRequest request) {
+            CatchUpRequest missing = withoutSent(from, request, replica.chosenUpTo());
+            if (missing != null) {
+                driver.handle(new Input.Received(from, storage, missing));
+            }
+        } else if (message instanceof Prepare prepare
+                && promise != null
+                && prepare.ballot().equals(promiseBallot)
+                && prepare.ballot().equals(replica.promised())
+                && promise.isInTransit(prepare.resumeAt(), links.nowNanos())) {
+            announce(from, true);
+            driver.handle(new Input.PromisePending(from));
+        } else {
+            driver.handle(new Input.Received(from, storage, message));
+        }
+    }
+
+    /** Returns the leading part of a request that is not in transit, or null if the first slot is in transit. */
+    private @Nullable CatchUpRequest withoutSent(int from, CatchUpRequest request, long chosenUpTo) {
+        FollowerFlow follower = follower(from);
+        long first = request.fromSlot();
+        if (follower.values().isInTransit(first, links.nowNanos())) {
+            follower.onRepeatedRequest(links.nowNanos());
+            announce(from, false);
+            return null;
+        }
+        long last = follower.values().lastUnsent(first, request.toSlot());
+        follower.onRequest(chosenUpTo - first > alpha || follower.answerBytes() >= FAR_BYTES, links.nowNanos());
+        return new CatchUpRequest(first, last, request.inParts());
+    }
+
+    private void announce(int to, boolean isPromise) {
+        if (levels.apply(to).covers(FeatureLevels.FLOW)) {
+            outbox.send(to, new ResponsePending(isPromise));
+        }
+    }
+
+    /** Handles a peer's notice that its response is in transit. */
+    public void onResponsePending(int from, ResponsePending notice, Driver driver) {
+        driver.handle(notice.isPromise() ? new Input.PromisePending(from) : new Input.CatchUpPending(from));
+    }
+
+    /**
+     * Tells the protocol how long a response takes, if that has changed. A follower depends only on its leader. Any
+     * other member may need the most distant one.
+     */
+    public void updateTimeouts(Driver driver) {
+        Replica replica = driver.replica();
+        boolean follows = replica.leader() != 0 && !replica.isLeader();
+        int ticks = (int) ((follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax()) / tickNanos);
+        if (ticks != responseTicks) {
+            responseTicks = ticks;
+            driver.handle(new Input.ResponseTime(ticks));
+        }
+    }
+
+    /** Forgets the members that have left the group. Called periodically. */
+    public void sweep(Replica replica) {
+        followers.removeIf(follower -> replica.register().isRemoved(follower.member()));
+    }
+
+    private FollowerFlow follower(int member) {
+        for (int i = 0; i < followers.size(); i++) {
+            if (followers.get(i).member() == member) {
+                return followers.get(i);
+            }
+        }
+        FollowerFlow follower = new FollowerFlow(member, links.link(member), electionNanos);
+        followers.add(follower);
+        return follower;
+    }
+}

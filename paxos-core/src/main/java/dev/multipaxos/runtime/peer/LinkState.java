@@ -1,0 +1,164 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the link to one other process: its round trip, and which frames can no longer be in transit. A transport keeps
+ * the order among short frames and among long frames. The response to a probe therefore proves that every earlier frame
+ * of the probe's length has arrived or is lost. Owned by the event loop, except for {@link #roundTrip}.
+ */
+final class LinkState {
+
+    /** A frame with a larger payload may count as long, depending on the size of its header. */
+    private static final int SHORT_PAYLOAD_BYTES_MAX = Probe.PADDING_BYTES - 512;
+
+    /** The interval between long probes, and a sample of the round trip, are limited to this many election timeouts. */
+    private static final int ELECTIONS_MAX = 8;
+
+    /** A vote may wait for the write in progress and for its own write, and a report shows only part of a write. */
+    private static final int WRITES_PER_RESPONSE = 4;
+
+    /** The probes of one length. */
+    private static final class Lane {
+        private long probedNanos; // When the last probe was sent.
+        private boolean isWanted; // Whether a question awaits a probe that is sent at wantedNanos or later.
+        private long wantedNanos;
+        private long answeredUpToNanos; // When the last answered probe was sent.
+
+        Lane(long nowNanos) {
+            probedNanos = nowNanos;
+            answeredUpToNanos = nowNanos;
+        }
+
+        /** Returns whether a probe of the given time or later was answered, and otherwise asks for one. */
+        boolean isAnsweredSince(long dueNanos) {
+            if (answeredUpToNanos - dueNanos >= 0) {
+                return true;
+            }
+            wantedNanos = isWanted && wantedNanos - dueNanos < 0 ? wantedNanos : dueNanos;
+            isWanted = true;
+            return false;
+        }
+
+        boolean isDue(long nowNanos) {
+            return isWanted && nowNanos - wantedNanos >= 0;
+        }
+    }
+
+    private final RoundTripEstimate roundTrip = new RoundTripEstimate();
+    private final long heartbeatNanos;
+    private final long electionNanos;
+    private final Lane shortFrames;
+    private final Lane longFrames;
+
+    private volatile boolean isConnected;
+    private boolean answersProbes;
+    private int interruptions;
+    private long interruptedNanos;
+    private long longPauseNanos; // The interval between long probes. It doubles while they find no loss.
+    private long peerWriteNanos; // A decaying maximum of the durations of the peer's journal writes.
+
+    LinkState(long heartbeatNanos, long electionNanos, long nowNanos) {
+        this.heartbeatNanos = heartbeatNanos;
+        this.electionNanos = electionNanos;
+        this.shortFrames = new Lane(nowNanos);
+        this.longFrames = new Lane(nowNanos);
+        this.interruptedNanos = nowNanos;
+        this.longPauseNanos = heartbeatNanos;
+    }
+
+    RoundTripEstimate roundTrip() {
+        return roundTrip;
+    }
+
+    boolean isConnected() {
+        return isConnected;
+    }
+
+    /** {@return how often frames were lost with their connection} */
+    int interruptions() {
+        return interruptions;
+    }
+
+    void onConnected(boolean understandsProbes, long nowNanos) {
+        isConnected = true;
+        answersProbes = understandsProbes;
+        shortFrames.probedNanos = nowNanos - electionNanos;
+        onInterrupted(nowNanos);
+    }
+
+    void onDisconnected() {
+        isConnected = false;
+    }
+
+    /** Records that a connection was replaced, so that the frames sent so far will not arrive later. */
+    void onInterrupted(long nowNanos) {
+        interruptions++;
+        interruptedNanos = nowNanos;
+        longPauseNanos = heartbeatNanos;
+    }
+
+    /**
+     * Returns whether a frame has left the link, and the peer has had time to respond to it. If the frame may still be
+     * in transit, this method arranges a probe that settles the question.
+     */
+    boolean isSettled(long sentNanos, int payloadBytes, long nowNanos) {
+        if (interruptedNanos - sentNanos > 0) {
+            return true;
+        } else if (!answersProbes) {
+            return nowNanos - sentNanos >= electionNanos;
+        }
+        long dueNanos = sentNanos + heartbeatNanos / 4 + WRITES_PER_RESPONSE * peerWriteNanos;
+        boolean isLong = payloadBytes > SHORT_PAYLOAD_BYTES_MAX;
+        boolean shortOnesSettled = shortFrames.isAnsweredSince(dueNanos);
+        return (!isLong || longFrames.isAnsweredSince(dueNanos)) && shortOnesSettled;
+    }
+
+    /** Records that a settled frame had no response, so that the next probe is worth its cost. */
+    void onLoss() {
+        longPauseNanos = heartbeatNanos;
+    }
+
+    /** {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate. */
+    @Nullable
+    Probe nextProbe(long nowNanos) {
+        if (!isConnected || !answersProbes) {
+            return null;
+        }
+        long timeoutNanos = roundTrip.timeoutNanos();
+        long shortPauseNanos = shortFrames.isDue(nowNanos) ? Math.min(electionNanos, timeoutNanos) : electionNanos;
+        if (nowNanos - shortFrames.probedNanos > shortPauseNanos) {
+            return probe(shortFrames, nowNanos);
+        }
+        long idleNanos = nowNanos - longFrames.probedNanos;
+        if (longFrames.isDue(nowNanos) && idleNanos >= longPauseNanos + timeoutNanos) {
+            long pauseMaxNanos = ELECTIONS_MAX * electionNanos;
+            boolean wasQuiet = idleNanos > 2 * (pauseMaxNanos + timeoutNanos);
+            longPauseNanos = Math.min(2 * (wasQuiet ? heartbeatNanos : longPauseNanos), pauseMaxNanos);
+            return probe(longFrames, nowNanos);
+        }
+        return null;
+    }
+
+    private Probe probe(Lane lane, long nowNanos) {
+        lane.probedNanos = nowNanos;
+        lane.isWanted &= !lane.isDue(nowNanos);
+        return new Probe(nowNanos, lane == longFrames, false, 0);
+    }
+
+    void onResponse(Probe response, long nowNanos) {
+        Lane lane = response.isLong() ? longFrames : shortFrames;
+        long sentNanos = response.sentNanos();
+        if (sentNanos - lane.answeredUpToNanos <= 0 || sentNanos - lane.probedNanos > 0) {
+            return; // The response is late, or it belongs to an earlier run of this process.
+        }
+        lane.answeredUpToNanos = sentNanos;
+        lane.isWanted &= !lane.isDue(sentNanos);
+        long limitNanos = ELECTIONS_MAX * electionNanos;
+        peerWriteNanos = Math.max(Math.min(response.writeNanos(), limitNanos), peerWriteNanos - peerWriteNanos / 4);
+        if (!response.isLong()) {
+            roundTrip.add(Math.min(nowNanos - sentNanos, limitNanos));
+        }
+    }
+}

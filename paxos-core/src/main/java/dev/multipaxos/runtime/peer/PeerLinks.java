@@ -1,0 +1,133 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * Measures the links to the other processes, and tells a delayed frame from a lost one ({@code
+ * docs/internals/protocol.md}, Retransmission). A process has one set of links, which the groups of a host share. Only
+ * liveness depends on this class. Owned by the event loop, except where a method says otherwise.
+ */
+public final class PeerLinks {
+
+    private final Map<Integer, LinkState> links;
+    private final IntUnaryOperator processOf;
+    private final Timing timing;
+    private final TurnClock clock;
+
+    /** Creates the links of a process whose peers are identified by their member ids. */
+    public PeerLinks(Timing timing, TurnClock clock) {
+        this(new ConcurrentSkipListMap<>(), member -> member, timing, clock);
+    }
+
+    private PeerLinks(Map<Integer, LinkState> links, IntUnaryOperator processOf, Timing timing, TurnClock clock) {
+        this.links = links;
+        this.processOf = processOf;
+        this.timing = timing;
+        this.clock = clock;
+    }
+
+    /** {@return the same links, for a group whose members run on the given hosts} Any thread may call this. */
+    public PeerLinks forGroup(IntUnaryOperator hostOf, TurnClock groupClock) {
+        return new PeerLinks(links, hostOf, timing, groupClock);
+    }
+
+    /** {@return the smoothed round trip to a member, including queues; 0 if unknown} Any thread may call this. */
+    public long roundTripNanos(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link == null || !link.isConnected() ? 0 : link.roundTrip().smoothedNanos();
+    }
+
+    /** {@return the time within which a member nearly always responds; 0 if unknown} Any thread may call this. */
+    public long timeoutNanos(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link == null || !link.isConnected() ? 0 : link.roundTrip().timeoutNanos();
+    }
+
+    /** {@return the longest {@link #timeoutNanos} of all connected processes} Any thread may call this. */
+    public long timeoutNanosMax() {
+        long max = 0;
+        for (LinkState link : links.values()) {
+            max = Math.max(max, link.isConnected() ? link.roundTrip().timeoutNanos() : 0);
+        }
+        return max;
+    }
+
+    /**
+     * Returns whether a frame that has had no response should be sent again, because it can no longer be in transit.
+     * Until then, each call makes sure that a probe follows the frame. A member whose version does not respond to
+     * probes gets an election timeout instead.
+     *
+     * @param sentNanos when the frame was sent
+     * @param bytes the size of the frame's payload
+     */
+    public boolean isLost(int member, long sentNanos, int bytes) {
+        LinkState link = link(member);
+        boolean isLost = link.isSettled(sentNanos, bytes, clock.nowNanos());
+        if (isLost) {
+            link.onLoss();
+        }
+        return isLost;
+    }
+
+    /** Records a new connection, on which none of the earlier frames will arrive. */
+    public void onConnected(int peer, boolean understandsProbes) {
+        link(peer).onConnected(understandsProbes, clock.nowNanos());
+    }
+
+    public void onDisconnected(int peer) {
+        link(peer).onDisconnected();
+    }
+
+    /** Records the transport's report that frames were lost with an additional connection. */
+    public void onFramesLost(int peer) {
+        link(peer).onInterrupted(clock.nowNanos());
+    }
+
+    /**
+     * Responds to a peer's probe, or handles the response to a probe of this process.
+     *
+     * @param writeNanos how long this process's current journal write has taken so far
+     */
+    public void onProbe(int peer, Probe probe, long writeNanos, Outbox outbox) {
+        if (probe.isResponse()) {
+            link(peer).onResponse(probe, clock.nowNanos());
+        } else {
+            outbox.send(peer, new Probe(probe.sentNanos(), probe.isLong(), true, writeNanos));
+        }
+    }
+
+    /**
+     * Sends the probes that are due, and forgets the peers that have left the cluster. Called periodically by the
+     * member that owns the connections.
+     */
+    public void probe(Outbox outbox, Register members) {
+        links.forEach((peer, link) -> {
+            if (!link.isConnected() && members.isRemoved(peer)) {
+                links.remove(peer);
+            }
+            for (Probe due = link.nextProbe(clock.nowNanos()); due != null; due = link.nextProbe(clock.nowNanos())) {
+                outbox.send(peer, due);
+            }
+        });
+    }
+
+    long nowNanos() {
+        return clock.nowNanos();
+    }
+
+    LinkState link(int member) {
+        int process = processOf.applyAsInt(member);
+        LinkState link = links.get(process);
+        if (link == null) {
+            link = new LinkState(timing.heartbeat().toNanos(), timing.electionTimeout().toNanos(), clock.nowNanos());
+            links.put(process, link);
+        }
+        return link;
+    }
+}
