@@ -108,6 +108,8 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(peer("ServiceResponse", Samples::serviceResponse));
         all.add(peer("PinRequest", Samples::pinRequest));
         all.add(peer("PinReply", Samples::pinReply));
+        all.add(peer("Fitness", Samples::fitness));
+        all.add(peer("ForwardReceipt", Samples::forwardReceipt));
         all.add(peer("Probe", Samples::probe));
         all.add(peer("ResponsePending", Samples::responsePending));
         all.add(peer("Addresses", Samples::addresses));

@@ -209,6 +209,17 @@ class GoldenBytesTest {
         }
         peer(all, "PinRequest", new ControlMessage.PinRequest());
         peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
+        peer(all, "Forward with a timeout", new ControlMessage.Forward(11, BATCH.commands(), 900));
+        peer(all, "ForwardReceipt", new ControlMessage.ForwardReceipt(11, 4, 6));
+        peer(
+                all,
+                "Fitness",
+                new ControlMessage.Fitness(
+                        new ControlMessage.Fitness.Purpose(true, true, 2),
+                        true,
+                        new ControlMessage.Fitness.Apply(3, 4, 5, 6, 7, true),
+                        new ControlMessage.Fitness.Machine(8, 9, Map.of(2, 10L)),
+                        new ControlMessage.Fitness.Echo(-11, 12, 13)));
         peer(all, "Probe", new ControlMessage.Probe(-5, false, false, 0));
         peer(all, "Probe response", new ControlMessage.Probe(5, true, true, 7));
         peer(all, "ResponsePending", new ControlMessage.ResponsePending(true));

@@ -277,7 +277,24 @@ final class Samples {
     }
 
     ControlMessage.Forward forward() {
-        return new ControlMessage.Forward(anyLong(), commands());
+        return new ControlMessage.Forward(anyLong(), commands(), random.nextInt(100_000));
+    }
+
+    ControlMessage.ForwardReceipt forwardReceipt() {
+        return new ControlMessage.ForwardReceipt(anyLong(), number(), number());
+    }
+
+    ControlMessage.Fitness fitness() {
+        Map<Integer, Long> distances = new TreeMap<>();
+        for (int left = random.nextInt(5); left > 0; left--) {
+            distances.put(id(), number());
+        }
+        return new ControlMessage.Fitness(
+                new ControlMessage.Fitness.Purpose(random.nextBoolean(), random.nextBoolean(), random.nextInt(9)),
+                random.nextBoolean(),
+                new ControlMessage.Fitness.Apply(number(), number(), number(), number(), number(), random.nextBoolean()),
+                new ControlMessage.Fitness.Machine(number(), number(), distances),
+                new ControlMessage.Fitness.Echo(anyLong(), anyLong(), number()));
     }
 
     ControlMessage.ForwardRefused forwardRefused() {

@@ -6,6 +6,7 @@ import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 
 /**
@@ -20,8 +21,20 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender
      * @param commands the commands, in the layout of {@link Commands}
+     * @param timeoutMillis the longest time that any of the commands has left; 0 if the sender does not report it
      */
-    record Forward(long id, Bytes commands) implements ControlMessage {}
+    record Forward(long id, Bytes commands, int timeoutMillis) implements ControlMessage {
+        public Forward(long id, Bytes commands) {
+            this(id, commands, 0);
+        }
+    }
+
+    /**
+     * Reports that a {@link Forward} has reached a busy leader, so that the sender need not repeat it. The leader has
+     * refused the commands with the sequence numbers {@code firstRefused} to {@code lastRefused} because it is
+     * overloaded. Both numbers are 0 if it has refused none.
+     */
+    record ForwardReceipt(long id, long firstRefused, long lastRefused) implements ControlMessage {}
 
     /**
      * Reports that a {@link Forward} was rejected before any of its commands entered a slot.
@@ -159,6 +172,69 @@ public sealed interface ControlMessage {
      * @param why a human-readable description; empty if the disk is no longer full
      */
     record DiskFull(String why) implements ControlMessage {}
+
+    /**
+     * Reports how fit the sender is to lead ({@code docs/decisions/0080}).
+     *
+     * @param mayLead false if the sender is a witness, has a full disk, or is rebuilding its state
+     */
+    record Fitness(Purpose purpose, boolean mayLead, Apply apply, Machine machine, Echo echo)
+            implements ControlMessage {
+
+        /**
+         * What the report asks of its receiver.
+         *
+         * @param appoints whether an operator has asked the sender to transfer its leadership to the receiver
+         * @param transfers if the sender is about to give up its leadership because it is slow or distant, the number
+         *     of such transfers in the group's recent past, including this one; otherwise 0
+         */
+        public record Purpose(boolean wantsResponse, boolean appoints, int transfers) {
+            public static final Purpose INFORM = new Purpose(false, false, 0);
+            public static final Purpose REQUEST = new Purpose(true, false, 0);
+            public static final Purpose APPOINT = new Purpose(false, true, 0);
+        }
+
+        /**
+         * The state of the sender's state machine.
+         *
+         * @param stallNanos how long a chosen slot has been waiting without any slot being finished
+         * @param lagNanos how long the oldest slot that is known to be chosen and is not applied has waited
+         * @param commandNanos the recent mean time to apply a command; 0 if unknown
+         * @param slowestSlotNanos the time to apply the slowest recent slot
+         * @param isHeavy whether applying takes long enough to limit throughput or latency
+         */
+        public record Apply(
+                long executedUpTo,
+                long stallNanos,
+                long lagNanos,
+                long commandNanos,
+                long slowestSlotNanos,
+                boolean isHeavy) {
+            public static final Apply UNKNOWN = new Apply(0, 0, 0, 0, 0, false);
+        }
+
+        /**
+         * The measurements that all groups of the sender's process share. A host reports them only in its catalog.
+         *
+         * @param diskDelayNanos how long a write has recently taken, weighted by the share of time with a write
+         * @param diskStallNanos the duration of the write in progress
+         * @param distanceNanos the shortest recent round trip to each peer
+         */
+        public record Machine(long diskDelayNanos, long diskStallNanos, Map<Integer, Long> distanceNanos) {
+            public static final Machine UNKNOWN = new Machine(0, 0, Map.of());
+        }
+
+        /**
+         * The timestamps from which the receiver computes a round trip.
+         *
+         * @param sentNanos the time on the sender's clock
+         * @param echoedNanos the {@code sentNanos} of the receiver's last report; 0 if there is none
+         * @param heldNanos how long ago that report arrived
+         */
+        public record Echo(long sentNanos, long echoedNanos, long heldNanos) {
+            public static final Echo NONE = new Echo(0, 0, 0);
+        }
+    }
 
     /**
      * A digest of the results that the sender's state machine returned for an interval of the log. Members compare

@@ -21,6 +21,8 @@ import java.util.OptionalLong;
  */
 final class ControlMessageFields {
     private static final Parser<PeerProto.Forward> FORWARD = HeaderFields.parser(PeerProto.Forward.parser());
+    private static final Parser<PeerProto.ForwardReceipt> FORWARD_RECEIPT =
+            HeaderFields.parser(PeerProto.ForwardReceipt.parser());
     private static final Parser<PeerProto.ForwardRefused> FORWARD_REFUSED =
             HeaderFields.parser(PeerProto.ForwardRefused.parser());
     private static final Parser<PeerProto.ReadIndex> READ_INDEX = HeaderFields.parser(PeerProto.ReadIndex.parser());
@@ -47,6 +49,15 @@ final class ControlMessageFields {
                     PeerProto.Forward.newBuilder()
                             .setId(forward.id())
                             .setBodyBytes(forward.commands().length())
+                            .setTimeoutMillis(forward.timeoutMillis())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
+            return new DecodedHeader(
+                    PeerHead.FORWARD_RECEIPT_FIELD_NUMBER,
+                    PeerProto.ForwardReceipt.newBuilder()
+                            .setId(receipt.id())
+                            .setFirstRefused(receipt.firstRefused())
+                            .setLastRefused(receipt.lastRefused())
                             .build());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
             return new DecodedHeader(
@@ -93,6 +104,8 @@ final class ControlMessageFields {
             return ServiceFields.of(request);
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             return ServiceFields.of(response);
+        } else if (controlMessage instanceof ControlMessage.Fitness report) {
+            return FitnessFields.of(report);
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
             return LinkFields.of(probe);
         } else if (controlMessage instanceof ControlMessage.ResponsePending notice) {
@@ -147,7 +160,15 @@ final class ControlMessageFields {
         switch (kind) {
             case PeerHead.FORWARD_FIELD_NUMBER -> {
                 PeerProto.Forward forward = HeaderFields.readMessage(in, FORWARD);
-                return new ControlMessage.Forward(forward.getId(), body.take(forward.getBodyBytes()));
+                return new ControlMessage.Forward(forward.getId(), body.take(forward.getBodyBytes()), (int)
+                        HeaderFields.notNegative("a timeout", forward.getTimeoutMillis()));
+            }
+            case PeerHead.FORWARD_RECEIPT_FIELD_NUMBER -> {
+                PeerProto.ForwardReceipt receipt = HeaderFields.readMessage(in, FORWARD_RECEIPT);
+                return new ControlMessage.ForwardReceipt(
+                        receipt.getId(),
+                        HeaderFields.notNegative("a sequence", receipt.getFirstRefused()),
+                        HeaderFields.notNegative("a sequence", receipt.getLastRefused()));
             }
             case PeerHead.FORWARD_REFUSED_FIELD_NUMBER -> {
                 PeerProto.ForwardRefused refused = HeaderFields.readMessage(in, FORWARD_REFUSED);
@@ -209,6 +230,9 @@ final class ControlMessageFields {
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(
                         RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+            }
+            case PeerHead.FITNESS_FIELD_NUMBER -> {
+                return FitnessFields.read(in);
             }
             case PeerHead.PROBE_FIELD_NUMBER -> {
                 return LinkFields.readProbe(in, body);
