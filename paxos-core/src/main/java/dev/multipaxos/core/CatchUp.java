@@ -61,6 +61,8 @@ final class CatchUp {
     /** Discards the reports of the member in this seat. */
     void forget(int seat) {
         chosenUpTo.forget(seat);
+        above.forget(seat);
+        lost.forget(seat);
     }
 
     /** Returns the chosen prefix that the member in this seat has reported. */
@@ -133,7 +135,7 @@ final class CatchUp {
     }
 
     private int nextProvider(Fetch fetch) {
-        if (fetch.isPending() && chosenUpTo.of(fetch.asked()) > prefix(fetch)) {
+        if (fetch.isPending() && fetch.asked() >= 0) {
             return fetch.asked();
         }
         for (int i = 1; i <= members.seats(); i++) {

@@ -17,7 +17,7 @@ final class Fetch {
      * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
      * @param requestCount the number of requests that were sent for the slot {@code askedFrom}
-     * @param isPending whether the member has reported, since the last request, that its response is in transit
+     * @param isPending whether, since the last request, the member has shown that more of its response is in transit
      */
     record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount, boolean isPending) {}
 
@@ -78,6 +78,11 @@ final class Fetch {
         return true;
     }
 
+    /** Stops waiting for the member in this seat. */
+    void forget(int seat) {
+        isPending &= seat != asked;
+    }
+
     /** Resets the fetch when no slot is missing. */
     void reset() {
         askedFrom = 0;
@@ -94,7 +99,7 @@ final class Fetch {
         if (askedFrom != next) { // The fetch made progress, or this node has just started to lag.
             askedFrom = next;
             requestCount = 0;
-            countdown = timeoutTicks;
+            countdown = timeoutTicks + responseTicks.getAsInt();
         }
         if (--countdown <= 0) {
             countdown = timeoutTicks;
@@ -116,7 +121,8 @@ final class Fetch {
     void expectNextPart(long next) {
         askedFrom = next;
         requestCount = 1;
-        countdown = timeoutTicks;
+        isPending = true;
+        countdown = timeoutTicks + responseTicks.getAsInt();
     }
 
     /**

@@ -70,6 +70,8 @@ public final class FlowControl implements Driver.Network {
             }
         } else if (message instanceof CatchUpReply reply && !reply.values().isEmpty()) {
             sendChosen(to, reply);
+        } else if (message instanceof CatchUpRequest && links.link(to).awaitsFirstSample()) {
+            return; // Without the round trip, the protocol would soon ask another member for the same slots.
         } else if (outbox.offer(to, message) && message instanceof Promise chunk) {
             onPromiseSent(to, chunk);
         }

@@ -76,6 +76,11 @@ final class LinkState {
         return isConnected;
     }
 
+    /** {@return whether the round trip is unknown, and a probe is about to measure it} */
+    boolean awaitsFirstSample() {
+        return answersProbes && roundTrip.smoothedNanos() == 0;
+    }
+
     /** {@return how often frames were lost with their connection} */
     int interruptions() {
         return interruptions;

@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot that is being received in sequential chunks. Several chunks are requested ahead. Chunks that arrive out of
- * order are ignored, and after a timeout the requests resume from the current position. Owned by the thread of {@link
- * TransferJob}.
+ * order are ignored.
+ *
+ * <p>An overdue chunk may merely be slow, so this class first probes: it requests only the next byte. The sender keeps
+ * the order of its responses. If that byte is still missing when it arrives, the chunk was therefore lost, and the
+ * requests resume from the current position. Owned by the thread of {@link TransferJob}.
  */
 final class IncomingSnapshot {
 
@@ -31,6 +34,7 @@ final class IncomingSnapshot {
     private int from;
     private int partBytes;
     private int ahead = 1;
+    private boolean isProbing; // Whether the byte at the current position was requested alone.
     private long asked; // The byte offset up to which chunks were requested.
     private long askedNanos;
     private long progressNanos;
@@ -116,12 +120,13 @@ final class IncomingSnapshot {
     private void askAgain(long nowNanos) {
         asked = writer.position();
         ahead = 1;
+        isProbing = false;
         ask(nowNanos);
     }
 
     /**
      * If the snapshot is a checkpoint (a set of database files), continues to look for files that this node already
-     * has. Otherwise, or once that is done, repeats the request if no chunk has arrived within the retry interval.
+     * has. Otherwise, or once that is done, sends a probe if no chunk has arrived within the retry interval.
      */
     void onTime(long nowNanos) {
         if (checkpoint != null && checkpoint.hasLocalWork()) {
@@ -134,7 +139,9 @@ final class IncomingSnapshot {
             askAgain(nowNanos);
         } else if (nowNanos >= retryDueNanos()) {
             retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
-            askAgain(nowNanos);
+            isProbing = true;
+            askedNanos = nowNanos;
+            host.sendMessage(from, new ControlMessage.SnapshotRequest(name, writer.position(), 1));
         }
     }
 
@@ -159,7 +166,12 @@ final class IncomingSnapshot {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        if (wanted != wantedUpTo() || writer.position() != part.offset() + bytes.length()) {
+        boolean wasLost = isProbing && bytes.length() == 1;
+        isProbing = false;
+        if (wasLost) {
+            asked = writer.position();
+            ahead = 1;
+        } else if (wanted != wantedUpTo() || writer.position() != part.offset() + bytes.length()) {
             asked = writer.position(); // The checkpoint continues with another file.
         } else if (bytes.length() < partBytes && writer.position() < wanted) {
             // The sender uses smaller chunks than requested, so the outstanding requests would leave gaps.

@@ -39,7 +39,10 @@ final class SnapshotReceiver {
      * member still has the log, and no snapshot is needed.
      */
     static final long STALLED_NANOS = 1_000_000_000;
-    /** A provider that is silent for this long is abandoned, if another member has made an offer. */
+    /**
+     * A provider that is silent for this long is abandoned, if another member has made an offer. The time doubles with
+     * each change of provider, because one chunk may take longer on a slow link.
+     */
     static final long PROVIDER_NANOS_MAX = 10_000_000_000L;
     /** The time after which an offer expires. */
     private static final long OFFER_NANOS_MAX = 30_000_000_000L;
@@ -79,6 +82,7 @@ final class SnapshotReceiver {
     private long executedNanos; // The time at which the executed slot last advanced.
     private long notBeforeNanos;
     private int failures;
+    private long providerNanos = PROVIDER_NANOS_MAX;
 
     /**
      * Creates a receiver.
@@ -286,6 +290,7 @@ final class SnapshotReceiver {
             incoming = null;
             installing = false;
             failures = 0;
+            providerNanos = PROVIDER_NANOS_MAX;
             avoided.clear();
         }
     }
@@ -370,7 +375,9 @@ final class SnapshotReceiver {
             }
         } else if (executed >= now.id().slot()) {
             abandon(now, "it is no longer needed");
-        } else if (nowNanos - now.progressNanos() < PROVIDER_NANOS_MAX || !change(now, nowNanos)) {
+        } else if (nowNanos - now.progressNanos() >= providerNanos && change(now, nowNanos)) {
+            providerNanos = Math.min(2 * providerNanos, BACK_OFF_NANOS_MAX);
+        } else {
             now.onTime(nowNanos);
         }
     }

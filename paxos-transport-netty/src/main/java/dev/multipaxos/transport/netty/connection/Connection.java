@@ -100,7 +100,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     /**
      * Handles a pong, which shows that the peer is alive.
      *
-     * @param kind one byte with the highest frame kind that the peer accepts; empty if the pong does not announce it
+     * @param kind empty in the response to a ping. Otherwise the first byte is the highest frame kind that the peer
+     *     accepts, and a second byte states that the peer repeats this pong while it receives data
      */
     public void onPong(Bytes kind) {}
 

@@ -2,7 +2,10 @@ package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.bytes.Bytes;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Each frame is copied once, into a buffer that collects the frames of the current turn. A flush passes that buffer to
  * the event loop, so a turn costs one thread handoff and one system call, however many frames it has.
  *
- * All methods except {@link #connected} and {@link #disconnected} are called by one thread at a time.
+ * Except where a method says otherwise, it is called by one thread at a time.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class WriteQueue {
@@ -36,7 +39,11 @@ public final class WriteQueue {
     /** The total size of the unwritten frames, whether they wait in {@link #pending} or in the event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
+    private final List<ByteBuf> held = new ArrayList<>(0); // Guarded by itself.
+
     private volatile @Nullable Channel channel;
+    private volatile boolean isHolding; // Changed under the lock of held.
+    private volatile boolean hasWritten;
     private @Nullable ByteBuf pending;
     private int lastTurnBytes = BUFFER_BYTES_MIN;
 
@@ -44,9 +51,42 @@ public final class WriteQueue {
         this.bytesMax = bytesMax;
     }
 
-    /** Sends subsequent frames to this channel. May be called from any thread. */
+    /** Sends the held frames and all subsequent frames to this channel. May be called from any thread. */
     public void connected(Channel to) {
-        channel = to;
+        synchronized (held) {
+            held.forEach(buffer -> write(to, buffer));
+            held.clear();
+            channel = to;
+            isHolding = false;
+        }
+    }
+
+    /** Keeps subsequent frames for a connection that is being opened. May be called from any thread. */
+    public void hold() {
+        synchronized (held) {
+            isHolding = channel == null;
+        }
+    }
+
+    /** Drops the held frames, and returns whether there were any. May be called from any thread. */
+    public boolean dropHeld() {
+        synchronized (held) {
+            boolean hadFrames = !held.isEmpty();
+            isHolding = false;
+            held.forEach(this::drop);
+            held.clear();
+            return hadFrames;
+        }
+    }
+
+    /** {@return whether frames were written since the last {@link #markWritten}} May be called from any thread. */
+    public boolean hasWritten() {
+        return hasWritten;
+    }
+
+    /** Resets {@link #hasWritten}. May be called from any thread. */
+    public void markWritten() {
+        hasWritten = false;
     }
 
     /**
@@ -75,8 +115,9 @@ public final class WriteQueue {
     }
 
     public Offer offer(Bytes head, Bytes body) {
+        boolean holds = isHolding; // Read first, because a new channel is set before the holding ends.
         Channel to = channel;
-        if (to == null) {
+        if (to == null && !holds) {
             return Offer.NOT_CONNECTED;
         }
         int bytes = Frame.wireBytes(head.length() + body.length());
@@ -86,11 +127,11 @@ public final class WriteQueue {
         ByteBuf into = pending;
         if (into != null && into.readableBytes() + bytes > BUFFER_BYTES_MAX) {
             pending = null; // The event loop owns the buffer now, even if the next allocation fails.
-            handOver(to, into);
+            handOver(into);
             into = null;
         }
         if (into == null) {
-            into = to.alloc().directBuffer(Math.max(bytes, lastTurnBytes));
+            into = to == null ? Unpooled.buffer(bytes) : to.alloc().directBuffer(Math.max(bytes, lastTurnBytes));
             pending = into;
         }
         queuedBytes.addAndGet(bytes);
@@ -105,23 +146,43 @@ public final class WriteQueue {
             return;
         }
         pending = null;
-        Channel to = channel;
-        if (to == null) {
-            queuedBytes.addAndGet(-full.readableBytes());
-            full.release();
-            return;
-        }
         lastTurnBytes = Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, full.readableBytes()));
-        handOver(to, full);
+        handOver(full);
     }
 
     /**
      * Writes a buffer. During a long turn, each full buffer is sent without waiting for the flush. The arriving data
      * shows the peer that this node is alive.
      */
-    private void handOver(Channel to, ByteBuf full) {
+    private void handOver(ByteBuf full) {
+        Channel to = channel;
+        if (to != null) {
+            write(to, full);
+            return;
+        }
+        synchronized (held) {
+            to = channel;
+            if (to != null) {
+                write(to, full);
+            } else if (isHolding) {
+                held.add(full);
+            } else {
+                drop(full);
+            }
+        }
+    }
+
+    private void drop(ByteBuf buffer) {
+        queuedBytes.addAndGet(-buffer.readableBytes());
+        buffer.release();
+    }
+
+    private void write(Channel to, ByteBuf full) {
         int bytes = full.readableBytes(); // Get the size first, because the event loop owns the buffer after the write.
         to.writeAndFlush(full).addListener(done -> queuedBytes.addAndGet(-bytes));
+        if (!hasWritten) {
+            hasWritten = true;
+        }
     }
 
     /** Drops the frames that were offered but not flushed. */
@@ -129,8 +190,7 @@ public final class WriteQueue {
         ByteBuf full = pending;
         if (full != null) {
             pending = null;
-            queuedBytes.addAndGet(-full.readableBytes());
-            full.release();
+            drop(full);
         }
     }
 }

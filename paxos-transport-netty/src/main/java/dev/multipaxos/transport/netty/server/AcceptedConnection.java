@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class AcceptedConnection extends Connection {
 
-    private static final Bytes KINDS = Bytes.wrap(new byte[] {Frame.LONG_HELLO});
+    /** The highest frame kind that a member may send, and a byte which states that this side reports its progress. */
+    private static final Bytes KINDS = Bytes.wrap(new byte[] {Frame.LONG_HELLO, 1});
+
+    /** The interval between reports of progress. It is shorter than {@link SilenceDetector#CHECK_INTERVAL}. */
+    private static final long REPORT_NANOS = 100_000_000;
 
     private final InboundConnections inboundConnections;
     private final Channel channel;
@@ -31,6 +35,7 @@ public final class AcceptedConnection extends Connection {
     private final WriteQueue writeQueue;
 
     private InboundConnections.@Nullable Sender sender; // null for a client, and before the handshake completes
+    private long reportedNanos; // when this side last told the member that data is arriving
     private long client;
     private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
 
@@ -90,8 +95,24 @@ public final class AcceptedConnection extends Connection {
         admit(frameBytesMax);
         send(context, Frame.HELLO, answer);
         if (sender != null) {
-            send(context, Frame.PONG, KINDS);
+            reportProgress(context, sender);
         }
+    }
+
+    /** Runs after each read, even if no frame is complete yet. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        super.channelReadComplete(context);
+        InboundConnections.Sender from = sender;
+        if (from != null && System.nanoTime() - reportedNanos >= REPORT_NANOS && channel.isWritable()) {
+            reportProgress(context, from);
+        }
+    }
+
+    private void reportProgress(ChannelHandlerContext context, InboundConnections.Sender from) {
+        reportedNanos = System.nanoTime();
+        inboundConnections.activity(from.node()).incrementAndGet();
+        send(context, Frame.PONG, KINDS);
     }
 
     /**

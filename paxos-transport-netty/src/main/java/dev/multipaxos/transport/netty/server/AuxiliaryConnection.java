@@ -2,12 +2,14 @@ package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +24,10 @@ final class AuxiliaryConnection implements PeerLink.Use {
     private final BooleanSupplier nodeIsWanted;
     private final long idleNanos;
     private final EventLoops loops;
+    private final Runnable framesLost;
     private final PeerLink link;
     private volatile long usedNanos;
+    private volatile boolean hasFailed; // whether the last attempt to connect failed
     private @Nullable ScheduledFuture<?> idleCheck; // owned by the event loop
     private boolean closed; // guarded by this
 
@@ -36,6 +40,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
      * @param hello the frame kind of the link's hello (handshake frame), which tells the node the link's purpose
      * @param queuedBytesMax the maximum number of bytes queued for sending
      * @param nodeIsWanted returns whether the transport still wants any connection to the node
+     * @param peerActivity see {@link SilenceDetector}
      */
     AuxiliaryConnection(
             PeerLink.Shared shared,
@@ -43,13 +48,16 @@ final class AuxiliaryConnection implements PeerLink.Use {
             HostPort address,
             byte hello,
             long queuedBytesMax,
-            BooleanSupplier nodeIsWanted) {
+            BooleanSupplier nodeIsWanted,
+            IntSupplier peerActivity) {
+        // A snapshot transfer detects its own losses, and they are no reason to send other frames again.
+        this.framesLost = hello == Frame.LONG_HELLO ? () -> shared.receiver().onFramesLost(node) : () -> {};
         this.hello = hello;
         this.nodeIsWanted = nodeIsWanted;
         loops = shared.loops();
         usedNanos = loops.nanoTime();
         idleNanos = shared.options().bulkIdle().toNanos();
-        link = new PeerLink(shared, node, address, queuedBytesMax, this);
+        link = new PeerLink(shared, node, address, queuedBytesMax, peerActivity, this);
     }
 
     /** Changes the node's address; see {@link PeerLink#moveTo}. */
@@ -78,6 +86,24 @@ final class AuxiliaryConnection implements PeerLink.Use {
         }
         link.start();
         return false;
+    }
+
+    /**
+     * Like {@link #use}, but makes the queue keep frames while the connection opens. Returns false if the last attempt
+     * to connect failed. May be called from any thread.
+     */
+    boolean useOrHold() {
+        boolean mayHold = !hasFailed;
+        if (mayHold && !link.writeQueue().isConnected()) {
+            link.writeQueue().hold();
+        }
+        return use() || mayHold;
+    }
+
+    /** Forgets a failed attempt to connect, because the node is reachable again. May be called from any thread. */
+    void retry() {
+        hasFailed = false;
+        link.nudge();
     }
 
     /**
@@ -113,10 +139,11 @@ final class AuxiliaryConnection implements PeerLink.Use {
 
     @Override
     public void connected(Channel channel) {
+        hasFailed = false;
         idleCheck = channel.eventLoop()
                 .scheduleAtFixedRate(
                         () -> {
-                            if (!isWanted() && link.writeQueue().queuedBytes() == 0) {
+                            if (!isWanted() && link.isDrained()) {
                                 channel.close();
                             }
                         },
@@ -129,6 +156,19 @@ final class AuxiliaryConnection implements PeerLink.Use {
     public void disconnected() {
         if (idleCheck != null) {
             idleCheck.cancel(false);
+        }
+        if (isWanted()) {
+            framesLost.run();
+        }
+    }
+
+    @Override
+    public void notConnected(boolean hasTried) {
+        if (hasTried) {
+            hasFailed = true;
+        }
+        if (link.writeQueue().dropHeld() && isWanted()) {
+            framesLost.run();
         }
     }
 }

@@ -42,6 +42,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
     private final ConcurrentHashMap<Sender, AcceptedConnection> peers = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Long, AcceptedConnection> clients = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Integer, AtomicInteger> activities = new ConcurrentHashMap<>();
     private final AtomicInteger clientCount = new AtomicInteger();
     private final AtomicInteger handshakeCount = new AtomicInteger();
     private final AtomicLong lastClient = new AtomicLong();
@@ -93,6 +94,11 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
             older.drop();
         }
         onPeerAdmitted.accept(sender.node());
+    }
+
+    /** {@return a counter that grows while data arrives from a member} */
+    public AtomicInteger activity(int node) {
+        return activities.computeIfAbsent(node, unused -> new AtomicInteger());
     }
 
     /** {@return the id of the new client, or 0 if the client limit is reached} */

@@ -5,6 +5,7 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import io.netty.channel.Channel;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,24 +29,25 @@ public final class Peer implements PeerLink.Use {
     private volatile boolean wanted = true; // whether the peer should be connected
     private volatile HostPort address;
     private volatile boolean connected;
-    private boolean
-            usesLongLink; // Whether long frames currently use their own connection. Owned by the sending thread.
+    // Whether the last long frame used the ordinary connection. Owned by the sending thread.
+    private boolean usedOrdinaryLink;
 
     /**
      * Creates the links without connecting them.
      *
      * @param shared the resources shared with the links to other nodes
      * @param frameBytesMax the maximum frame size; a frame of this size always fits into an empty queue
+     * @param activity supplies a counter that grows while data arrives on the connections that the peer has opened
      */
-    public Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax) {
+    public Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax, IntSupplier activity) {
         this.node = node;
         this.shared = shared;
         this.address = address;
         long queuedBytesMax = shared.options().peerOutboundBytesMax();
         long bulkBytesMax = Math.max(BULK_BYTES_MAX, Frame.wireBytes(frameBytesMax));
-        ordinary = new PeerLink(shared, node, address, queuedBytesMax, this);
-        longFrames = new AuxiliaryConnection(shared, node, address, Frame.LONG_HELLO, queuedBytesMax, this::isWanted);
-        bulk = new AuxiliaryConnection(shared, node, address, Frame.BULK_HELLO, bulkBytesMax, this::isWanted);
+        ordinary = new PeerLink(shared, node, address, queuedBytesMax, activity, this);
+        longFrames = new AuxiliaryConnection(shared, node, address, Frame.LONG_HELLO, queuedBytesMax, this::isWanted, activity);
+        bulk = new AuxiliaryConnection(shared, node, address, Frame.BULK_HELLO, bulkBytesMax, this::isWanted, activity);
     }
 
     /** Starts connecting unless already started. May be called from any thread. */
@@ -94,8 +96,9 @@ public final class Peer implements PeerLink.Use {
     }
 
     /**
-     * Selects the connection for a frame. Long frames switch to their own connection only when the ordinary connection
-     * has no unflushed frames. The switch therefore does not reorder frames that are flushed together.
+     * Selects the connection for a frame. A long frame waits for its own connection to open, and uses the ordinary
+     * connection only if that fails. Long frames switch back only when the ordinary connection has no unflushed frames.
+     * The switch therefore does not reorder frames that are flushed together.
      *
      * @param bytes the frame's length
      * @return the write queue of that connection
@@ -104,9 +107,9 @@ public final class Peer implements PeerLink.Use {
         if (bytes <= Frame.SHORT_BYTES_MAX) {
             return ordinary.writeQueue();
         }
-        boolean may = usesLongLink || !ordinary.writeQueue().hasPending();
-        usesLongLink = may && acceptsLongFrames && longFrames.use();
-        return usesLongLink ? longFrames.writeQueue() : ordinary.writeQueue();
+        boolean may = !usedOrdinaryLink || !ordinary.writeQueue().hasPending();
+        usedOrdinaryLink = !(may && acceptsLongFrames && longFrames.useOrHold());
+        return usedOrdinaryLink ? ordinary.writeQueue() : longFrames.writeQueue();
     }
 
     /** Sends a frame of bulk data; see {@link AuxiliaryConnection#send}. */
@@ -127,6 +130,7 @@ public final class Peer implements PeerLink.Use {
     @Override
     public void connected(Channel channel) {
         connected = true;
+        longFrames.retry();
         shared.receiver().onPeerConnected(node);
     }
 

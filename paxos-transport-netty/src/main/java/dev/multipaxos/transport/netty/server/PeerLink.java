@@ -26,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +78,13 @@ public final class PeerLink {
         /** Called when frames can no longer be sent. */
         void disconnected();
 
+        /**
+         * Called when no connection is about to open.
+         *
+         * @param hasTried true if an attempt to connect has failed, and false if the link has stopped
+         */
+        default void notConnected(boolean hasTried) {}
+
         /** Called after {@link #disconnected} if the node's address rejects the next attempt to connect. */
         default void exited() {}
     }
@@ -86,6 +94,7 @@ public final class PeerLink {
     private final int node;
     private final EventLoop loop;
     private final WriteQueue writeQueue;
+    private final SilenceDetector silence;
     private final Set<String> reasonsLogged = new LinkedHashSet<>();
 
     private HostPort address;
@@ -99,7 +108,8 @@ public final class PeerLink {
     private boolean closed;
     private long admittedNanos;
 
-    PeerLink(Shared shared, int node, HostPort address, long outboundBytesMax, Use use) {
+    PeerLink(Shared shared, int node, HostPort address, long outboundBytesMax, IntSupplier peerActivity, Use use) {
+        this.silence = new SilenceDetector(peerActivity);
         this.shared = shared;
         this.use = use;
         this.node = node;
@@ -111,6 +121,11 @@ public final class PeerLink {
     /** {@return the queue of frames to the node} */
     WriteQueue writeQueue() {
         return writeQueue;
+    }
+
+    /** {@return whether no data is queued or known to be in transit} Called on the link's event loop. */
+    boolean isDrained() {
+        return writeQueue.queuedBytes() == 0 && !silence.awaitsPong();
     }
 
     /** Starts connecting, unless the link is already started. May be called from any thread. */
@@ -211,6 +226,7 @@ public final class PeerLink {
     private boolean isOver() {
         if (closed || !use.isWanted()) {
             started = false;
+            use.notConnected(false);
         }
         return !started;
     }
@@ -249,6 +265,7 @@ public final class PeerLink {
         if (isOver()) {
             return;
         }
+        use.notConnected(true);
         logOnce(
                 reason,
                 () -> LOG.info("node {} at {} cannot be reached, retrying: {}", node, to, PeerText.oneLine(reason)));
@@ -303,6 +320,8 @@ public final class PeerLink {
 
         private final HostPort to;
         private final @Nullable Certificates certificates;
+        private final long dialledNanos = shared.loops().nanoTime();
+        private @Nullable ScheduledFuture<?> silenceChecks; // null unless the peer reports its progress
 
         PeerConnection(HostPort to, @Nullable Certificates certificates) {
             super(shared.options().handshakeDeadline(), shared.options().pingInterval());
@@ -376,6 +395,7 @@ public final class PeerLink {
             }
             refused = false;
             admittedNanos = shared.loops().nanoTime();
+            silence.onConnected(admittedNanos - dialledNanos);
             ping();
             writeQueue.connected(context.channel());
             use.connected(context.channel());
@@ -383,8 +403,37 @@ public final class PeerLink {
 
         @Override
         public void onPong(Bytes kind) {
-            if (kind.length() > 0) {
-                use.onHighestFrameKind(kind.get(0));
+            if (kind.length() == 0) {
+                silence.onPong(shared.loops().nanoTime());
+                return;
+            }
+            use.onHighestFrameKind(kind.get(0));
+            silence.onProgress();
+            if (kind.length() > 1 && silenceChecks == null) {
+                long nanos = SilenceDetector.CHECK_INTERVAL.toNanos();
+                silenceChecks = loop.scheduleWithFixedDelay(this::checkSilence, nanos, nanos, TimeUnit.NANOSECONDS);
+            }
+        }
+
+        private void checkSilence() {
+            Channel open = channel;
+            if (open == null) {
+                return;
+            }
+            switch (silence.check(writeQueue.hasWritten(), shared.loops().nanoTime())) {
+                case PING -> {
+                    writeQueue.markWritten();
+                    open.writeAndFlush(Frame.encode(open.alloc(), Frame.PING, Bytes.EMPTY));
+                }
+                case REPLACE -> {
+                    LOG.warn(
+                            "a connection to node {} at {} carries no data although that node is alive; replacing it."
+                                    + " If this recurs, check the firewalls and proxies between the members",
+                            node,
+                            to);
+                    closeNow(open);
+                }
+                case WAIT -> {}
             }
         }
 
@@ -409,6 +458,9 @@ public final class PeerLink {
 
         @Override
         public void onClosed(Channel ended, boolean wasAdmitted) {
+            if (silenceChecks != null) {
+                silenceChecks.cancel(false);
+            }
             writeQueue.disconnected(ended);
             channel = null;
             if (wasAdmitted && wasStable()) {
@@ -418,6 +470,7 @@ public final class PeerLink {
             if (!wasAdmitted) {
                 // A proxy in front of a dead process accepts the connection and then closes it without a response.
                 attemptFailed(!refused);
+                use.notConnected(!withoutTls);
             } else {
                 wasJustLost = to.equals(address);
                 if (!closed && use.isWanted()) {
