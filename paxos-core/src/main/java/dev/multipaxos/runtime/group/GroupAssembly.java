@@ -210,7 +210,7 @@ public final class GroupAssembly {
                 journal,
                 handshake::isLagging,
                 environment.links(settings.timing(), clock));
-        flow = new FlowControl(outbox, handshake::levels, settings.timing(), settings.limits().alpha());
+        flow = new FlowControl(outbox, handshake::levels, settings.timing(), settings.limits().ring());
 
         ClientSession<ProposeCall<?>> session =
                 new ClientSession<>(wiring.sessions().window());

@@ -7,6 +7,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Message.Accept;
 import dev.multipaxos.core.Message.CatchUpReply;
 import dev.multipaxos.core.Message.CatchUpRequest;
+import dev.multipaxos.core.Message.HeartbeatAck;
 import dev.multipaxos.core.Message.Prepare;
 import dev.multipaxos.core.Message.Promise;
 import dev.multipaxos.core.Replica;
@@ -30,15 +31,12 @@ public final class FlowControl implements Driver.Network {
     /** A smaller response is repeated freely, because it costs little more than a probe. */
     private static final int CHEAP_BYTES_MAX = 1_024;
 
-    /** A member whose last response was at least this large is far behind. A full response is twice as large. */
-    private static final int FAR_BYTES = 1 << 20;
-
     private final Outbox outbox;
     private final PeerLinks links;
     private final IntFunction<FeatureLevels> levels;
     private final long electionNanos;
     private final long tickNanos;
-    private final int alpha;
+    private final int ring;
     private final List<FollowerFlow> followers = new ArrayList<>(0);
 
     // The slots of the promise that was last sent with values, and the ballot of that promise.
@@ -50,15 +48,15 @@ public final class FlowControl implements Driver.Network {
      * Creates the flow control of one member of a group.
      *
      * @param levels supplies the feature levels that a peer supports
-     * @param alpha the pipeline window, in slots
+     * @param ring the number of slots that a member keeps in memory
      */
-    public FlowControl(Outbox outbox, IntFunction<FeatureLevels> levels, Timing timing, int alpha) {
+    public FlowControl(Outbox outbox, IntFunction<FeatureLevels> levels, Timing timing, int ring) {
         this.outbox = outbox;
         this.links = outbox.links();
         this.levels = levels;
         this.electionNanos = timing.electionTimeout().toNanos();
         this.tickNanos = timing.tick().toNanos();
-        this.alpha = alpha;
+        this.ring = ring;
     }
 
     @Override
@@ -81,7 +79,7 @@ public final class FlowControl implements Driver.Network {
         FollowerFlow follower = follower(to);
         int bytes = frameBytes(reply.values());
         if (outbox.offer(to, reply)) {
-            if (follower.answerBytes() == 0 && bytes > CHEAP_BYTES_MAX) {
+            if (!follower.hasAnswered() && bytes > CHEAP_BYTES_MAX) {
                 announce(to, false); // Otherwise the member would soon ask another member for the same slots.
             }
             follower.onAnswer(bytes);
@@ -118,8 +116,11 @@ public final class FlowControl implements Driver.Network {
     /** Passes a message to the protocol, unless it repeats a request whose response is still in transit. */
     public void receive(int from, long storage, Message message, Driver driver) {
         Replica replica = driver.replica();
+        if (message instanceof HeartbeatAck ack && replica.isLeader()) {
+            follower(from).onProgress(ack.chosenUpTo(), replica.chosenUpTo(), ring, links.nowNanos());
+        }
         if (message instanceof CatchUpRequest request) {
-            CatchUpRequest missing = withoutSent(from, request, replica.chosenUpTo());
+            CatchUpRequest missing = withoutSent(from, request);
             if (missing != null) {
                 driver.handle(new Input.Received(from, storage, missing));
             }
@@ -136,7 +137,7 @@ public final class FlowControl implements Driver.Network {
     }
 
     /** Returns the leading part of a request that is not in transit, or null if the first slot is in transit. */
-    private @Nullable CatchUpRequest withoutSent(int from, CatchUpRequest request, long chosenUpTo) {
+    private @Nullable CatchUpRequest withoutSent(int from, CatchUpRequest request) {
         FollowerFlow follower = follower(from);
         long first = request.fromSlot();
         if (follower.values().isInTransit(first, links.nowNanos())) {
@@ -145,7 +146,7 @@ public final class FlowControl implements Driver.Network {
             return null;
         }
         long last = follower.values().lastUnsent(first, request.toSlot());
-        follower.onRequest(chosenUpTo - first > alpha || follower.answerBytes() >= FAR_BYTES, links.nowNanos());
+        follower.onRequest(links.nowNanos());
         return new CatchUpRequest(first, last, request.inParts());
     }
 
@@ -161,12 +162,12 @@ public final class FlowControl implements Driver.Network {
     }
 
     /**
-     * Tells the protocol how long a response takes, if that has changed. A follower depends only on its leader. Any
-     * other member may need the most distant one.
+     * Tells the protocol how long a response takes, if that has changed. A follower that is up to date depends only on
+     * its leader. Any other member may need the most distant one.
      */
     public void updateTimeouts(Driver driver) {
         Replica replica = driver.replica();
-        boolean follows = replica.leader() != 0 && !replica.isLeader();
+        boolean follows = replica.leader() != 0 && !replica.isLeader() && replica.knownUpTo() == replica.chosenUpTo();
         int ticks = (int) ((follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax()) / tickNanos);
         if (ticks != responseTicks) {
             responseTicks = ticks;
@@ -185,7 +186,7 @@ public final class FlowControl implements Driver.Network {
                 return followers.get(i);
             }
         }
-        FollowerFlow follower = new FollowerFlow(member, links.link(member), electionNanos);
+        FollowerFlow follower = new FollowerFlow(member, links.link(member), electionNanos, links.nowNanos());
         followers.add(follower);
         return follower;
     }

@@ -10,6 +10,9 @@ import dev.multipaxos.core.Message.Accept;
  */
 final class FollowerFlow {
 
+    /** A member that needs more after a response of this size is far behind. A full response is twice as large. */
+    private static final int LARGE_ANSWER_BYTES = 1 << 20;
+
     private final int member;
     private final LinkState link;
     private final SentSlots values;
@@ -17,17 +20,21 @@ final class FollowerFlow {
     private Ballot ballot = Ballot.ZERO; // The ballot of the last proposal.
 
     private long answerBytes; // The payload of the response to the member's last catch-up request.
-    private boolean isFarBehind;
+    private boolean fetchesMuch; // Whether the member's last request followed a large response.
     private long requestedNanos;
+    private boolean lacksRoom; // Whether the member's log was too far behind to store proposals, at the last sample.
+    private long sampledUpTo; // The leader's commit index at the last sample.
+    private long sampledNanos;
     private boolean isNeeded; // Whether the log has stalled since the member fell far behind.
     private long pendingSlot; // The leader's first pending slot, and when it was first offered to the member.
     private long pendingNanos;
 
-    FollowerFlow(int member, LinkState link, long electionNanos) {
+    FollowerFlow(int member, LinkState link, long electionNanos, long nowNanos) {
         this.member = member;
         this.link = link;
         this.values = new SentSlots(link);
         this.electionNanos = electionNanos;
+        this.sampledNanos = nowNanos;
     }
 
     int member() {
@@ -39,8 +46,8 @@ final class FollowerFlow {
         return values;
     }
 
-    long answerBytes() {
-        return answerBytes;
+    boolean hasAnswered() {
+        return answerBytes > 0;
     }
 
     void onAnswer(int payloadBytes) {
@@ -48,11 +55,25 @@ final class FollowerFlow {
     }
 
     /** Records a catch-up request that this node will serve. */
-    void onRequest(boolean isFar, long nowNanos) {
+    void onRequest(long nowNanos) {
+        fetchesMuch = answerBytes >= LARGE_ANSWER_BYTES;
         answerBytes = 0;
-        isFarBehind = isFar;
-        isNeeded &= isFar;
         requestedNanos = nowNanos;
+    }
+
+    /**
+     * Records the member's commit index. The report is a round trip old, so it is compared with an equally old commit
+     * index of the leader.
+     *
+     * @param ring the number of slots that a member keeps in memory
+     */
+    void onProgress(long memberUpTo, long leaderUpTo, int ring, long nowNanos) {
+        lacksRoom &= sampledUpTo - memberUpTo > ring;
+        if (nowNanos - sampledNanos > electionNanos + link.roundTrip().timeoutNanos()) {
+            lacksRoom = sampledUpTo - memberUpTo > ring;
+            sampledUpTo = leaderUpTo;
+            sampledNanos = nowNanos;
+        }
     }
 
     /** Records a catch-up request whose response is already in transit. */
@@ -65,21 +86,24 @@ final class FollowerFlow {
         if (!accept.ballot().equals(ballot)) {
             ballot = accept.ballot();
             values.clear(); // A proposal at a new ballot needs a new vote.
+            lacksRoom = false;
         }
-        return !(isFarBehind && isPaused(accept, links)) && !values.isInTransit(accept.slot(), links.nowNanos());
+        return !isPaused(accept, links) && !values.isInTransit(accept.slot(), links.nowNanos());
     }
 
     private boolean isPaused(Accept accept, PeerLinks links) {
         long nowNanos = links.nowNanos();
-        if (nowNanos - requestedNanos > 2 * (electionNanos + link.roundTrip().timeoutNanos())) {
-            isFarBehind = false; // The member has stopped fetching from this node.
+        fetchesMuch = fetchesMuch
+                && nowNanos - requestedNanos <= 2 * (electionNanos + link.roundTrip().timeoutNanos());
+        if (!fetchesMuch && !lacksRoom) {
             isNeeded = false;
+            return false;
         } else if (accept.slot() == accept.chosenUpTo() + 1 && accept.slot() != pendingSlot) {
             pendingSlot = accept.slot();
             pendingNanos = nowNanos;
         } else if (accept.slot() == pendingSlot) {
             isNeeded |= nowNanos - pendingNanos > electionNanos + links.timeoutNanosMax();
         }
-        return isFarBehind && !isNeeded;
+        return !isNeeded;
     }
 }

@@ -35,6 +35,7 @@ final class IncomingSnapshot {
     private int partBytes;
     private int ahead = 1;
     private boolean isProbing; // Whether the byte at the current position was requested alone.
+    private boolean losesChunks; // Whether a loss was seen since the last chunk, so that the next retry needs no probe.
     private long asked; // The byte offset up to which chunks were requested.
     private long askedNanos;
     private long progressNanos;
@@ -126,7 +127,7 @@ final class IncomingSnapshot {
 
     /**
      * If the snapshot is a checkpoint (a set of database files), continues to look for files that this node already
-     * has. Otherwise, or once that is done, sends a probe if no chunk has arrived within the retry interval.
+     * has. Otherwise, or once that is done, retries if no chunk has arrived within the retry interval.
      */
     void onTime(long nowNanos) {
         if (checkpoint != null && checkpoint.hasLocalWork()) {
@@ -139,6 +140,15 @@ final class IncomingSnapshot {
             askAgain(nowNanos);
         } else if (nowNanos >= retryDueNanos()) {
             retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
+            retry(nowNanos);
+        }
+    }
+
+    private void retry(long nowNanos) {
+        if (losesChunks) {
+            losesChunks = false;
+            askAgain(nowNanos);
+        } else {
             isProbing = true;
             askedNanos = nowNanos;
             host.sendMessage(from, new ControlMessage.SnapshotRequest(name, writer.position(), 1));
@@ -158,7 +168,10 @@ final class IncomingSnapshot {
      */
     boolean onPart(int sender, ControlMessage.SnapshotChunk part, long nowNanos) throws StorageException {
         Bytes bytes = part.bytes();
-        if (sender != from || !part.id().equals(name) || part.offset() != writer.position() || bytes.length() == 0) {
+        if (sender != from || !part.id().equals(name) || bytes.length() == 0) {
+            return false;
+        } else if (part.offset() != writer.position()) {
+            losesChunks |= part.offset() > writer.position();
             return false;
         }
         long wanted = wantedUpTo();
@@ -166,9 +179,9 @@ final class IncomingSnapshot {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        boolean wasLost = isProbing && bytes.length() == 1;
+        losesChunks = isProbing && bytes.length() == 1;
         isProbing = false;
-        if (wasLost) {
+        if (losesChunks) {
             asked = writer.position();
             ahead = 1;
         } else if (wanted != wantedUpTo() || writer.position() != part.offset() + bytes.length()) {
