@@ -50,6 +50,16 @@ abstract class Chaos<P extends SimulatedProcess> {
         this.drawn = scheduled.stream().filter(swarm::drew).toList();
     }
 
+    /** Limits the links in a run that clogs them; see {@link SimulatedNetwork#limitAll}. */
+    final void limitLinks(long heartbeatMicros) {
+        if (swarm.drew(Fault.CLOG) || swarm.drew(Fault.SWIZZLE_CLOG)) {
+            SplittableRandom choice = schedule.split();
+            if (swarm.has(Fault.CLOG) || swarm.has(Fault.SWIZZLE_CLOG)) {
+                network.limitAll(choice, heartbeatMicros);
+            }
+        }
+    }
+
     /** {@return a random duration of a fault, in microseconds} */
     abstract long duration();
 

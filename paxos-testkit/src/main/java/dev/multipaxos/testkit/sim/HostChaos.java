@@ -44,6 +44,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         this.network = world.network;
         this.names = load.names();
         world.beginFaults();
+        limitLinks(world.timing.heartbeat().toNanos() / 1_000);
         // The faults in PROPERTIES are present throughout the run, so count them as injected now. A slow disk or state
         // machine is counted only when it delays a step.
         PROPERTIES.stream()

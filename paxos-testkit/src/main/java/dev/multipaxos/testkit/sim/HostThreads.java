@@ -16,8 +16,10 @@ final class HostThreads {
     static final String LOOP = "loop";
     static final String STORAGE = "storage";
 
+    private static final String APPLY = "apply";
     private static final int STEP_MICROS = 300;
     private static final int FORCE_MICROS = 2_000;
+    private static final int SLOW_READING_MICROS = 2_000; // see SimulatedClock.runSlowly
     private static final int SLOW_STEPS = 16; // with a slow disk or state machine, one in this many steps is slow
 
     /** One step of a thread. */
@@ -95,6 +97,15 @@ final class HostThreads {
     }
 
     private void work(WorkerPool pool) {
+        if (pool.name().equals(APPLY) && world.injects(Fault.SLOW_STATE_MACHINE)) {
+            long cost = world.random.nextInt(SLOW_READING_MICROS);
+            stall(APPLY, world.now() + host.clock().runSlowly(cost, () -> runTasks(pool)));
+        } else {
+            runTasks(pool);
+        }
+    }
+
+    private void runTasks(WorkerPool pool) {
         for (int left = 1 << world.random.nextInt(7); left > 0 && pool.hasWork() && !host.disk.hasFailed(); left--) {
             pool.work();
         }

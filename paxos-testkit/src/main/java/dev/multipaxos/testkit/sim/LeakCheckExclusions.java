@@ -45,6 +45,15 @@ final class LeakCheckExclusions {
             runtime.calls.Batcher slotsInFlightMax
             runtime.node.NodeThreads applications jobs
             runtime.store.StoreLifecycle users
+            # fitness, which keeps measurements and the last report of each peer
+            runtime.leadership.ApplyGauge *
+            runtime.leadership.ApplyTimer *
+            runtime.leadership.DistanceTracker *
+            runtime.leadership.FitnessReports received
+            runtime.leadership.LeaderFitness offeredTo windows
+            runtime.leadership.MachineMonitor *
+            runtime.leadership.SlowdownDetector *
+            runtime.leadership.TransferRateLimit count
             transport.netty.client.Callbacks createdThreads
             transport.netty.io.EventLoops started
             transport.netty.io.FrameDecoder bodyBytesMax

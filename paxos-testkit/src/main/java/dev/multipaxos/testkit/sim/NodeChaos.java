@@ -54,6 +54,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
         this.swarm = swarm;
         this.network = simulation.network();
         this.transferRandom = new SplittableRandom(swarm.parameters().jitterSeed());
+        limitLinks((long) swarm.parameters().heartbeatTicks() * Swarm.TICK_MICROS);
         if (swarm.has(Fault.HAND_OVER)) {
             scheduleTransfer();
         }

@@ -17,7 +17,8 @@ final class SimulatedClock implements TimeSource {
     private final double rate;
     private long wallAheadMillis;
     private long skippedMillis;
-    private long rewoundMicros;
+    private long shiftMicros; // This is 0 except during a step that takes time.
+    private long readingMicros; // the time that passes between two readings of the monotonic clock
 
     SimulatedClock(SimulatedCluster<?> simulation, int node, double rate) {
         this.simulation = simulation;
@@ -28,6 +29,7 @@ final class SimulatedClock implements TimeSource {
     /** Returns the monotonic time. It starts negative, as a real clock may, and has a different origin on each node. */
     @Override
     public long nanoTime() {
+        shiftMicros += readingMicros;
         return ORIGIN_NANOS * node + elapsedNanos();
     }
 
@@ -37,7 +39,7 @@ final class SimulatedClock implements TimeSource {
     }
 
     private long elapsedNanos() {
-        return (long) ((simulation.now() - rewoundMicros) * 1_000 * rate);
+        return (long) ((simulation.now() + shiftMicros) * 1_000 * rate);
     }
 
     /** Moves the wall clock forward by the given duration, without simulating that period. */
@@ -50,7 +52,29 @@ final class SimulatedClock implements TimeSource {
      * end of a slow operation can then read the time at which the operation began.
      */
     void rewind(long micros) {
-        rewoundMicros = micros;
+        shiftMicros = -micros;
+    }
+
+    /**
+     * Runs a step during which the clocks advance at each reading, so that all work that the step measures seems
+     * costly. The clocks then return to the simulation's time.
+     *
+     * @return how long the step has taken; the thread must not take another step before that time has passed
+     */
+    long runSlowly(long microsPerReading, Runnable step) {
+        readingMicros = microsPerReading;
+        try {
+            step.run();
+            return shiftMicros;
+        } finally {
+            readingMicros = 0;
+            shiftMicros = 0;
+        }
+    }
+
+    /** {@return whether {@link #runSlowly} is advancing the clocks} No other thread may take a step meanwhile. */
+    boolean isRunningSlowly() {
+        return readingMicros > 0;
     }
 
     void setWallClock(long aheadMillis) {

@@ -145,6 +145,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     /** Ends the injection of faults. */
     final void calmDown() {
         calm = true;
+        network().liftLimits();
     }
 
     final boolean isCalm() {

@@ -15,6 +15,7 @@ final class SimulatedJobs {
     private static final int IDLE_TICKS = 50;
     // the mean interval between an operator's requests for a snapshot
     private static final int SNAPSHOT_ASKED_TICKS = 1_000;
+    private static final int SLOW_READING_MICROS = 500; // see SimulatedClock.runSlowly
     private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
     private final NodeSimulation simulation;
@@ -35,6 +36,7 @@ final class SimulatedJobs {
     private boolean capturing;
     private boolean transferring;
     private int idleTicks;
+    private long applyBusyUntil;
 
     SimulatedJobs(
             NodeSimulation simulation,
@@ -112,7 +114,7 @@ final class SimulatedJobs {
     /** Wakes the event loop, usually immediately. */
     void mailArrived() {
         if (!isOver() && node.hasMail() && !turnPlanned) {
-            if (random.nextInt(4) == 0) {
+            if (random.nextInt(4) == 0 || owner.clock().isRunningSlowly()) {
                 turnPlanned = true;
                 after(random.nextInt(200), Event.Kind.TURN, this::turn);
             } else {
@@ -188,10 +190,11 @@ final class SimulatedJobs {
             if (slow) {
                 owner.observer().struck(Fault.SLOW_STATE_MACHINE);
             }
-            after(random.nextInt(slow ? 20_000 : 50), Event.Kind.EXECUTED, () -> {
+            long busyMicros = Math.max(0, applyBusyUntil - simulation.now());
+            after(busyMicros + random.nextInt(slow ? 20_000 : 50), Event.Kind.EXECUTED, () -> {
                 executing = false;
                 long first = machine.slot() + 1;
-                if (!owner.work().runNonEssential(() -> node.execute(1 + random.nextInt(8)))) {
+                if (!owner.work().runNonEssential(() -> executeSome(slow))) {
                     return;
                 }
                 if (machine.slot() >= first) {
@@ -202,6 +205,12 @@ final class SimulatedJobs {
                 writeSnapshot();
             });
         }
+    }
+
+    private void executeSome(boolean isSlow) {
+        int most = 1 + random.nextInt(8);
+        long cost = isSlow ? random.nextInt(SLOW_READING_MICROS) : 0;
+        applyBusyUntil = simulation.now() + owner.clock().runSlowly(cost, () -> node.execute(most));
     }
 
     // ---- scrubbing ----

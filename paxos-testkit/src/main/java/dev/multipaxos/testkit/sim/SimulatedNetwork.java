@@ -150,6 +150,30 @@ final class SimulatedNetwork {
         }
     }
 
+    /**
+     * Gives each link a random rate, queue and delay, until {@link #liftLimits}. A link carries between 256 bytes and
+     * 64 KiB in the given time, and its queue and delay are each at most that long.
+     */
+    void limitAll(SplittableRandom choice, long micros) {
+        for (int from = 1; from < links.length; from++) {
+            for (int to = 1; to < links.length; to++) {
+                link(from, to).limit((256L << choice.nextInt(9)) * 1_000_000 / micros, choice.nextLong(micros));
+                link(from, to).delay(choice.nextLong(micros) >> choice.nextInt(4));
+            }
+        }
+    }
+
+    void liftLimits() {
+        for (@Nullable SimulatedLink[] from : links) {
+            for (SimulatedLink link : from) {
+                if (link != null) {
+                    link.limit(SimulatedLink.UNLIMITED, 0);
+                    link.delay(0);
+                }
+            }
+        }
+    }
+
     void disable(Fault fault) {
         probabilities.remove(fault);
     }
