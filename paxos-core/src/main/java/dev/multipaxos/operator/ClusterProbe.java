@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,7 +25,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -34,12 +37,15 @@ import org.jspecify.annotations.Nullable;
  * Discovers the members of one cluster. Each search for the members is called a survey. A survey contacts all known
  * addresses in parallel, and then contacts the addresses listed in the responses. The probe remembers the members
  * between surveys, so it still finds the cluster even if all members at the seed addresses (the addresses given
- * initially) have been replaced. The probe stays bound to the cluster that responded first. Any thread may call its
- * methods.
+ * initially) have been replaced. The probe stays bound to the cluster that responded first. A member whose address
+ * fails or stays silent is also contacted through the first member that has responded. Any thread may call the methods.
  */
 final class ClusterProbe {
     /** The maximum extra time that slower members get after the first healthy member has responded. */
     private static final long GRACE_NANOS_MAX = 500_000_000L;
+
+    /** How long an address may stay silent before its member is also contacted through a relay. */
+    private static final long HEAD_START_MILLIS = 100;
 
     /** The failure text for a member that has responded, but has no status because the survey did not request one. */
     static final String NOT_REQUESTED = "the status was not requested";
@@ -62,7 +68,13 @@ final class ClusterProbe {
         Response(String address, @Nullable Description description, @Nullable NodeStatus status, String failure) {
             this(address, description, status, failure, null);
         }
+
+        boolean isFromMember() {
+            return description != null || redirect != null;
+        }
     }
+
+    private record Arrival(Response response, boolean isRelayed) {}
 
     private final MemberRequests requests;
     private final List<String> seeds;
@@ -174,10 +186,16 @@ final class ClusterProbe {
         private final IntPredicate awaited;
         private final boolean withStatus;
         private final boolean wasPinned = cluster != MemberRequests.ANY_CLUSTER;
-        private final BlockingQueue<Response> arrivals = new LinkedBlockingQueue<>();
+        private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
         private final Set<String> contacted = new LinkedHashSet<>();
         private final Map<String, Response> responses = new LinkedHashMap<>();
         private final List<Description> descriptions = new ArrayList<>();
+        // For each address that has not been tried through a relay, a future that completes when that is due.
+        private final Map<String, CompletableFuture<Boolean>> relaysDue = new LinkedHashMap<>();
+        private final Set<String> relaying = new HashSet<>(); // The addresses that await a response through a relay.
+        // The addresses at which their own member has responded. The transport's threads add to this set.
+        private final Set<String> reached = ConcurrentHashMap.newKeySet();
+        private String gateway = ""; // The first address at which a member has responded, or empty.
         private boolean endsAtFirstResponse;
         private String foreign = ""; // The address of a node that belongs to another cluster, or empty.
 
@@ -191,14 +209,16 @@ final class ClusterProbe {
             long graceEnd = deadline;
             contact(seeds);
             contact(learned);
-            while (responses.size() < contacted.size() && (!endsAtFirstResponse || descriptions.isEmpty())) {
-                Response response = Waits.poll(arrivals, lacksAwaited() ? deadline : graceEnd);
-                if (response == null) {
+            while ((responses.size() < contacted.size() || !relaying.isEmpty())
+                    && (!endsAtFirstResponse || descriptions.isEmpty())) {
+                Arrival arrival = Waits.poll(arrivals, lacksAwaited() ? deadline : graceEnd);
+                if (arrival == null) {
                     break;
                 }
-                if (accept(response) && graceEnd - System.nanoTime() > graceNanos()) {
+                if (isNews(arrival) && accept(arrival.response()) && graceEnd - System.nanoTime() > graceNanos()) {
                     graceEnd = System.nanoTime() + graceNanos();
                 }
+                startRelays();
             }
             if (descriptions.isEmpty()) {
                 if (!foreign.isEmpty()) {
@@ -244,24 +264,105 @@ final class ClusterProbe {
         private void contact(Collection<String> addresses) {
             for (String address : addresses) {
                 if (contacted.add(address)) {
-                    CompletableFuture<?> unused = request(address).thenAccept(arrivals::add);
+                    CompletableFuture<Boolean> relayDue = new CompletableFuture<>();
+                    long headStartMillis = requests.routes().isRelayed(address) ? 0 : HEAD_START_MILLIS;
+                    relaysDue.put(address, relayDue.completeOnTimeout(true, headStartMillis, TimeUnit.MILLISECONDS));
+                    CompletableFuture<?> unused = describeDirectly(address)
+                            .whenComplete((response, failure) -> relayDue.complete(failure != null))
+                            .thenCompose(response -> onDescribed(address, response))
+                            .handle((response, failure) -> arrive(address, response, failure, false));
                 }
             }
         }
 
-        private CompletableFuture<Response> request(String address) {
+        private boolean arrive(
+                String address, @Nullable Response response, @Nullable Throwable failure, boolean isRelayed) {
+            String why = failure == null ? "" : Waits.reason(address, failure);
+            return arrivals.add(
+                    new Arrival(response == null ? new Response(address, null, null, why) : response, isRelayed));
+        }
+
+        /** Contacts an address itself, even if it has needed a relay before, and updates its route. */
+        private CompletableFuture<ClientMessage> describeDirectly(String address) {
+            MemberRoutes routes = requests.routes();
+            MemberRoute route = routes.isRelayed(address) ? MemberRoute.direct(address) : routes.to(address);
             CompletableFuture<ClientMessage> described;
             try {
-                described = requests.describeOrRedirect(address);
+                described = requests.describeOrRedirect(address, route);
             } catch (IllegalArgumentException malformed) {
                 if (seeds.contains(address)) {
                     throw new PaxosException.InvalidConfiguration(List.of(String.valueOf(malformed.getMessage())));
                 }
-                described = CompletableFuture.failedFuture(malformed);
+                return CompletableFuture.failedFuture(malformed);
             }
             return described
-                    .thenCompose(response -> onDescribed(address, response))
-                    .exceptionally(failure -> new Response(address, null, null, Waits.reason(address, failure)));
+                    .exceptionallyCompose(failure -> route.member() == 0
+                            ? CompletableFuture.failedFuture(failure)
+                            : requests.describeOrRedirect(address, MemberRoute.direct(address)))
+                    .thenApply(response -> {
+                        if (isOwnResponse(address, response)) {
+                            reached.add(address);
+                            routes.onDirect(address);
+                        } else if (response instanceof Description other && !other.addresses().containsValue(address)) {
+                            routes.bind(address, requests.processOf(other.node()));
+                        }
+                        return response;
+                    });
+        }
+
+        /** {@return whether a response comes from the member that is listed at the address} */
+        private static boolean isOwnResponse(String address, ClientMessage response) {
+            return response instanceof Description responder
+                    ? address.equals(responder.addresses().get(responder.node()))
+                    : response instanceof Unrouted redirect && redirect.addresses().contains(address);
+        }
+
+        /** Arranges a request through the gateway for each address that has not responded. */
+        private void startRelays() {
+            String through = gateway;
+            if (through.isEmpty()) {
+                return;
+            }
+            relaysDue.forEach((address, due) -> {
+                if (!hasResponded(address)) {
+                    relaying.add(address);
+                    CompletableFuture<?> unused = due.thenCompose(
+                                    isDue -> isDue ? relay(through, address) : CompletableFuture.completedFuture(null))
+                            .handle((response, failure) -> arrive(address, response, failure, true));
+                }
+            });
+            relaysDue.clear();
+        }
+
+        private CompletableFuture<Response> relay(String through, String address) {
+            return requests.routeThrough(through, address)
+                    .thenCompose(route -> requests.describeOrRedirect(address, route)
+                            .thenCompose(response -> {
+                                // A transport that cannot relay lets the gateway respond for itself.
+                                if (response instanceof Description responder
+                                        && requests.processOf(responder.node()) != route.member()) {
+                                    throw new PaxosException.Unavailable(through + " cannot relay connections");
+                                }
+                                requests.routes().onRelayed(address, route);
+                                if (reached.contains(address)) {
+                                    requests.routes().onDirect(address);
+                                }
+                                return onDescribed(address, response);
+                            }));
+        }
+
+        private boolean hasResponded(String address) {
+            Response response = responses.get(address);
+            return response != null && response.isFromMember();
+        }
+
+        /** {@return whether an arrival counts} The first success for an address does, or else its own failure. */
+        private boolean isNews(Arrival arrival) {
+            Response response = arrival.response();
+            if (arrival.isRelayed() || response.isFromMember()) {
+                relaying.remove(response.address());
+            }
+            return !hasResponded(response.address()) && (response.isFromMember() || !arrival.isRelayed());
         }
 
         private CompletableFuture<Response> onDescribed(String address, ClientMessage response) {
@@ -288,6 +389,9 @@ final class ClusterProbe {
                 return false;
             }
             responses.put(address, response);
+            if (gateway.isEmpty() && response.isFromMember()) {
+                gateway = address;
+            }
             if (response.redirect() != null) {
                 contact(response.redirect().addresses());
             }

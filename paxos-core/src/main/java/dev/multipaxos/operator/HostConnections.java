@@ -6,8 +6,6 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.peer.Hello;
-import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,16 +36,15 @@ final class HostConnections {
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 
     /**
-     * The handshake message. It specifies a group id that no standalone node serves, so a standalone node refuses the
-     * connection. Only a host that supports operator requests accepts it.
+     * The group id in the handshake. No standalone node serves this group, so a standalone node refuses the connection.
+     * Only a host that supports operator requests accepts it.
      */
-    private static final Bytes HELLO =
-            HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, Integer.MAX_VALUE, true));
+    private static final int NO_GROUP = Integer.MAX_VALUE;
 
     private record Request(long id, Bytes frame, int responseBytes, CompletableFuture<ClientMessage> response) {}
 
     private final Transport transport;
-    private final Map<String, Connection> connections = new HashMap<>(); // guarded by this
+    private final Map<MemberRoute, Connection> connections = new HashMap<>(); // guarded by this
     private long lastId; // guarded by this
 
     HostConnections(Transport transport) {
@@ -61,12 +58,12 @@ final class HostConnections {
      * @param responseBytes the expected size of the response
      * @return the response. There is no timeout; the caller abandons the request by completing the future
      */
-    CompletableFuture<ClientMessage> send(String address, LongFunction<ClientMessage> request, long responseBytes) {
+    CompletableFuture<ClientMessage> send(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
         CompletableFuture<ClientMessage> response = new CompletableFuture<>();
         Connection connection;
         long id;
         synchronized (this) {
-            connection = connection(address);
+            connection = connection(route);
             id = ++lastId;
             int least = connection.link == null ? WINDOW_BYTES / ONE_SHOT_REQUESTS_MAX : RESPONSE_BYTES_MIN;
             int bytes = (int) Math.min(WINDOW_BYTES, Math.max(least, responseBytes));
@@ -77,15 +74,15 @@ final class HostConnections {
         return response;
     }
 
-    private synchronized Connection connection(String address) {
-        Connection connection = connections.get(address);
+    private synchronized Connection connection(MemberRoute route) {
+        Connection connection = connections.get(route);
         if (connection == null) {
-            connection = new Connection(address);
-            connections.put(address, connection);
+            connection = new Connection(route);
+            connections.put(route, connection);
             try {
-                connection.link = transport.openLink(address, HELLO, connection);
+                connection.link = transport.openLink(route.address(), connection.hello, connection);
             } catch (RuntimeException e) {
-                connections.remove(address);
+                connections.remove(route);
                 throw e;
             }
         }
@@ -94,15 +91,19 @@ final class HostConnections {
 
     /** The requests to one host. The fields are guarded by the enclosing instance. */
     private final class Connection implements Transport.LinkListener {
+        private final MemberRoute route;
         private final String address;
+        private final Bytes hello;
         private final ArrayDeque<Request> waiting = new ArrayDeque<>();
         private final Map<Long, Request> sent = new HashMap<>();
         private volatile Transport.@Nullable Link link;
         private int expectedBytes;
         private boolean isSending; // Prevents recursion when a request fails immediately.
 
-        Connection(String address) {
-            this.address = address;
+        Connection(MemberRoute route) {
+            this.route = route;
+            this.address = route.address();
+            this.hello = route.hello(MemberRequests.ANY_CLUSTER, NO_GROUP);
         }
 
         void onEnded(long id) {
@@ -151,7 +152,7 @@ final class HostConnections {
                 shared.send(request.frame());
                 return;
             }
-            transport.ask(address, HELLO, request.frame(), new Transport.Answer() {
+            transport.ask(address, hello, request.frame(), new Transport.Answer() {
                 @Override
                 public void answered(Bytes frame) {
                     onFrame(frame);
@@ -191,7 +192,7 @@ final class HostConnections {
         @Override
         public void onClosed(String why) {
             synchronized (HostConnections.this) {
-                connections.remove(address, this);
+                connections.remove(route, this);
             }
             failAll(why);
         }

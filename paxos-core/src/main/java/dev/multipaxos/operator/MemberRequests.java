@@ -9,6 +9,7 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Describe;
@@ -22,8 +23,6 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.client.ReadTerms;
-import dev.multipaxos.wire.peer.Hello;
-import dev.multipaxos.wire.peer.HelloCodec;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -40,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param transport the transport that connects to the members
  * @param hosts the connections for requests that only hosts serve
+ * @param routes the routes to the members that are not reached directly
  * @param group the members' group, if they are standalone nodes
  * @param name the name of the group on a host cluster; null for standalone nodes and for the catalog
  * @param cluster the expected cluster id, or {@link #ANY_CLUSTER}; members of another cluster reject the requests
@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 record MemberRequests(
         Transport transport,
         HostConnections hosts,
+        MemberRoutes routes,
         int group,
         @Nullable String name,
         long cluster,
@@ -62,7 +63,7 @@ record MemberRequests(
     private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
     MemberRequests forCluster(long id) {
-        return new MemberRequests(transport, hosts, group, name, id, timeout, snapshotTimeout);
+        return new MemberRequests(transport, hosts, routes, group, name, id, timeout, snapshotTimeout);
     }
 
     /**
@@ -70,11 +71,11 @@ record MemberRequests(
      * which is the group of all hosts.
      */
     MemberRequests forGroup(@Nullable String other) {
-        return new MemberRequests(transport, hosts, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
+        return new MemberRequests(transport, hosts, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
     }
 
     MemberRequests withTimeouts(Duration response, Duration snapshot) {
-        return new MemberRequests(transport, hosts, group, name, cluster, response, snapshot);
+        return new MemberRequests(transport, hosts, routes, group, name, cluster, response, snapshot);
     }
 
     /** {@return the member's identity and its view of the membership} */
@@ -85,6 +86,25 @@ record MemberRequests(
     /** {@return a {@link Description}, or {@link Unrouted} if the member is a host that does not run the group} */
     CompletableFuture<ClientMessage> describeOrRedirect(String member) {
         return exchange(member, Describe::new, 0);
+    }
+
+    /** Like {@link #describeOrRedirect(String)}, but on the given route. */
+    CompletableFuture<ClientMessage> describeOrRedirect(String member, MemberRoute route) {
+        return exchange(member, route, Describe::new, 0);
+    }
+
+    /** {@return the id by which a route asks for the process that runs a member of the group} */
+    int processOf(int member) {
+        return name == null ? member : Placement.hostOf(member);
+    }
+
+    /** {@return the route through a gateway to the member or host that the gateway lists at an address} */
+    CompletableFuture<MemberRoute> routeThrough(String gateway, String address) {
+        return forGroup(null).describe(gateway).thenApply(listed -> listed.addresses().entrySet().stream()
+                .filter(member -> member.getValue().equals(address) && member.getKey() != listed.node())
+                .map(member -> new MemberRoute(routes.to(gateway).address(), member.getKey()))
+                .findFirst()
+                .orElseThrow(() -> new PaxosException.Unavailable(gateway + " lists no other member at " + address)));
     }
 
     CompletableFuture<NodeStatus> status(String member) {
@@ -223,7 +243,7 @@ record MemberRequests(
 
     /** {@return a host's response to a request that addresses no single replica, regardless of its status} */
     CompletableFuture<Operated> sendToHost(String host, LongFunction<ClientMessage> request, long responseBytes) {
-        return withTimeout(host, hosts.send(host.strip(), request, responseBytes))
+        return withTimeout(host, hosts.send(routes.to(host), request, responseBytes))
                 .thenApply(response -> expect(host, response, Operated.class));
     }
 
@@ -241,21 +261,25 @@ record MemberRequests(
 
     private CompletableFuture<ClientMessage> exchange(
             String member, LongFunction<ClientMessage> request, long responseBytes) {
+        return exchange(member, routes.to(member), request, responseBytes);
+    }
+
+    private CompletableFuture<ClientMessage> exchange(
+            String member, MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
         String named = name;
         return withTimeout(
                 member,
                 named == null
-                        ? ask(member, request.apply(1))
+                        ? ask(member, route, request.apply(1))
                         : hosts.send(
-                                member.strip(),
+                                route,
                                 id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),
                                 responseBytes));
     }
 
-    private CompletableFuture<ClientMessage> ask(String member, ClientMessage request) {
-        Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group, true));
+    private CompletableFuture<ClientMessage> ask(String member, MemberRoute route, ClientMessage request) {
         CompletableFuture<ClientMessage> future = new CompletableFuture<>();
-        transport.ask(member.strip(), hello, ClientCodec.head(request), new Transport.Answer() {
+        transport.ask(route.address(), route.hello(cluster, group), ClientCodec.head(request), new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
                 try {
@@ -285,6 +309,7 @@ record MemberRequests(
      */
     private Throwable explain(String member, Throwable failure) {
         String why = String.valueOf(failure.getMessage());
+        routes.unbind(member); // A load balancer may lead to a member that works.
         if (failure instanceof TimeoutException) {
             return new PaxosException.Unavailable(member + ": no response within " + Waits.text(timeout));
         } else if (why.contains("this is a PaxosHost")) {

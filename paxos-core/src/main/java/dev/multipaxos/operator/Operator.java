@@ -89,6 +89,7 @@ public final class Operator implements AutoCloseable {
         return new Operator(new MemberRequests(
                 transport,
                 new HostConnections(transport),
+                new MemberRoutes(),
                 group,
                 null,
                 MemberRequests.ANY_CLUSTER,

@@ -143,8 +143,15 @@ public sealed interface Hello {
      * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator's client sets
      *     this flag, because it does not know what runs at an address: a node (one group) or a host (many groups)
      * @param discovers whether the sender is a node that is looking for its cluster
+     * @param member the member or host that the client wants to reach, or 0 for the one that accepts the connection
      */
-    record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) implements Hello {
+    record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers, int member)
+            implements Hello {
+        /** Creates a handshake for the member that accepts the connection. */
+        public Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) {
+            this(version, cluster, group, acceptsHosts, discovers, 0);
+        }
+
         /** Creates the handshake of a client or an operator. */
         public Client(int version, long cluster, int group, boolean acceptsHosts) {
             this(version, cluster, group, acceptsHosts, false);
@@ -153,6 +160,11 @@ public sealed interface Hello {
         /** Creates a handshake that only the members of the given group accept. */
         public Client(int version, long cluster, int group) {
             this(version, cluster, group, false);
+        }
+
+        /** {@return a copy that asks for the given member, or for any member if the id is 0} */
+        public Client forMember(int id) {
+            return new Client(version, cluster, group, acceptsHosts, discovers, id);
         }
     }
 

@@ -71,7 +71,8 @@ public final class HelloCodec {
                             .setCluster(client.cluster())
                             .setGroup(client.group())
                             .setAcceptsHosts(client.acceptsHosts())
-                            .setDiscovers(client.discovers()))
+                            .setDiscovers(client.discovers())
+                            .setMember(client.member()))
                     .build();
         } else if (hello instanceof Hello.Refusal refusal) {
             return Greeting.newBuilder()
@@ -126,7 +127,9 @@ public final class HelloCodec {
                         greeting.getClient().getCluster(),
                         HeaderFields.group(greeting.getClient().getGroup()),
                         greeting.getClient().getAcceptsHosts(),
-                        greeting.getClient().getDiscovers());
+                        greeting.getClient().getDiscovers(),
+                        (int) HeaderFields.notNegative(
+                                "the requested member", greeting.getClient().getMember()));
             case REFUSAL ->
                 new Hello.Refusal(
                         version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));

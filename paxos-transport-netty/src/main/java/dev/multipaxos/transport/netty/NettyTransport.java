@@ -276,6 +276,7 @@ public final class NettyTransport implements Transport {
     public void connect(int node, String address) {
         HostPort remote = HostPort.parseRemote(address);
         PeerLink.Shared shared = transportState().links();
+        transportState().inboundConnections().members().put(node, remote);
         peers.compute(node, (id, known) -> {
             if (known != null) {
                 known.moveTo(remote);
@@ -288,7 +289,9 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void disconnect(int node) {
-        if (transportState != null) {
+        TransportState now = transportState;
+        if (now != null) {
+            now.inboundConnections().members().remove(node);
             peers.computeIfPresent(node, (id, peer) -> {
                 peer.end();
                 synchronized (sending) {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens a client's connections on its event loop, and provides the clock and the timeouts for them. */
 public final class Connector {
+    /** How long an address may stay silent before the client also tries another. RFC 8305 recommends this value. */
+    public static final long HEAD_START_NANOS = 250_000_000;
+
     private final ClientSettings settings;
     private final StaleWatchWarning staleWatches = new StaleWatchWarning();
     private final EventLoops loops;
@@ -22,6 +25,7 @@ public final class Connector {
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
     private final AnsweredReads answeredReads = new AnsweredReads();
+    private final Reachability reachability = new Reachability();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         this.settings = settings;
@@ -50,6 +54,10 @@ public final class Connector {
 
     AnsweredReads answeredReads() {
         return answeredReads;
+    }
+
+    public Reachability reachability() {
+        return reachability;
     }
 
     public long nanoTime() {

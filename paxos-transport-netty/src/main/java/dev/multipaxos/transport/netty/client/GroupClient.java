@@ -66,6 +66,16 @@ public final class GroupClient {
         return !commands.isEmpty() || commands.isRenewing() || !queries.isEmpty();
     }
 
+    /** {@return whether a call other than a watch has been sent to the leader, and awaits its response} */
+    public boolean awaitsLeader() {
+        return commandWindow.awaitsResponse() || queryWindow.awaitsResponse();
+    }
+
+    /** {@return whether a read other than a watch has been sent to the nearest replica, and awaits its response} */
+    public boolean awaitsNearest() {
+        return nearestWindow.awaitsResponse();
+    }
+
     public boolean isBusy() {
         return isBusyBesidesNearestReads() || !nearestReads.isEmpty();
     }
@@ -219,10 +229,7 @@ public final class GroupClient {
      * {@return whether the leader has nothing to respond to, because the client's flow control holds back all calls}
      */
     private boolean isHeldBack() {
-        return !locator.isLocating()
-                && (commandWindow.isHeldBack() || queryWindow.isHeldBack())
-                && !commandWindow.awaitsResponse()
-                && !queryWindow.awaitsResponse();
+        return !locator.isLocating() && (commandWindow.isHeldBack() || queryWindow.isHeldBack()) && !awaitsLeader();
     }
 
     /** Fails the calls whose deadline has passed. */

@@ -51,12 +51,18 @@ public final class ServerConnection extends Connection {
     private final HostPort server;
     private final Channel channel;
     private final ClientSettings settings;
-    private final Listener listener;
+    private final int requestedMember;
+    private Listener listener;
+    private boolean isRelayed;
     private boolean wasRefused;
+    private boolean isMemberUnreachable;
 
-    public ServerConnection(HostPort server, Channel channel, ClientSettings settings, Listener listener) {
+    /** Creates a connection that asks for a member, or for the member at the address if the id is 0. */
+    public ServerConnection(
+            HostPort server, int requestedMember, Channel channel, ClientSettings settings, Listener listener) {
         super(settings.connectDeadline(), NettyOptions.defaults().pingInterval());
         this.server = server;
+        this.requestedMember = requestedMember;
         this.channel = channel;
         this.settings = settings;
         this.listener = listener;
@@ -68,6 +74,21 @@ public final class ServerConnection extends Connection {
 
     Channel channel() {
         return channel;
+    }
+
+    /** Passes all further events to another listener. */
+    void listen(Listener successor) {
+        listener = successor;
+    }
+
+    /** {@return whether the server has announced that it relays the connection to the requested member} */
+    boolean isRelayed() {
+        return isRelayed;
+    }
+
+    /** {@return whether the relay has refused the connection because the requested member does not respond} */
+    boolean isMemberUnreachable() {
+        return isMemberUnreachable;
     }
 
     /** {@return whether the server has closed the connection with a reason} */
@@ -94,7 +115,8 @@ public final class ServerConnection extends Connection {
             refuse(context, stranger);
             return;
         }
-        Hello hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group());
+        Hello hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group())
+                .forMember(requestedMember);
         context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, HelloCodec.encode(hello)));
     }
 
@@ -122,7 +144,11 @@ public final class ServerConnection extends Connection {
 
     private @Nullable String problem(Hello.Member member) {
         CertificateNames names = names();
-        if (names != null && names.problem(member.from()) != null) {
+        if (isRelayed && member.from() != requestedMember) {
+            return "it relayed the connection to node " + member.from() + " instead of node " + requestedMember;
+        }
+        // A relay has shown a member's certificate, and has checked the certificate of the requested member.
+        if (!isRelayed && names != null && names.problem(member.from()) != null) {
             return names.problem(member.from());
         }
         if (member.version() != Hello.PROTOCOL_VERSION) {
@@ -140,8 +166,17 @@ public final class ServerConnection extends Connection {
     }
 
     @Override
+    public void onRelay(Bytes body) throws FrameException {
+        if (requestedMember == 0) {
+            super.onRelay(body);
+        }
+        isRelayed = true;
+    }
+
+    @Override
     public void onRefused(String reason) {
         wasRefused = true;
+        isMemberUnreachable = isRelayed && reason.startsWith(UNREACHABLE);
         if (!reason.equals(SHUTTING_DOWN)) {
             listener.onError(server, "it refused the connection: " + reason);
         }

@@ -3,31 +3,42 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.retry.RetryGuard.Fate;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.Certificates;
-import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.peer.Hello;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether the server of one connection has crashed. A lost connection alone is too little evidence, because
  * firewalls and proxies also close connections. The server counts as crashed if it does not respond to a new handshake
- * either. Owned by one event loop.
+ * either.
+ *
+ * <p>The new handshake goes to the same address as the connection did, and asks for the same member. If the connection
+ * was relayed, only the relay's report counts as evidence, because the relay itself may be the one that has crashed.
+ *
+ * <p>Owned by one event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class ServerFate implements RetryGuard.Recipient {
+    /** A load balancer may pass the handshake to the crashed process, so a check through a relay is repeated. */
+    private static final int RELAYED_CHECKS_MAX = 8;
+
     private final Connector connector;
+    private final ServerLink link;
     private final HostPort server;
+    private final HostPort gateway;
     private final InetSocketAddress address;
-    private final @Nullable Certificates certificates;
+    private final int member;
+    private final boolean isRelayed;
     private boolean hasReads;
     private @Nullable Fate fate; // null while there is no reason for a check
 
-    ServerFate(Connector connector, HostPort server, InetSocketAddress address, @Nullable Certificates certificates) {
+    /** Creates the fate of the server that is known as {@code server}, and was reached by the given attempt. */
+    ServerFate(Connector connector, ServerLink link, HostPort server, ConnectionAttempt reached) {
         this.connector = connector;
+        this.link = link;
         this.server = server;
-        this.address = address;
-        this.certificates = certificates;
+        this.gateway = reached.server();
+        this.address = reached.address();
+        this.member = reached.hello().from();
+        this.isRelayed = reached.isRelayed();
     }
 
     /** Notes that the connection carries reads, so that its loss is worth a check. */
@@ -61,16 +72,7 @@ public final class ServerFate implements RetryGuard.Recipient {
             return;
         }
         fate = Fate.UNKNOWN;
-        connector
-                .connect(
-                        address,
-                        channel -> new ServerConnection(server, channel, connector.settings(), new Probe())
-                                .installOutbound(channel, certificates))
-                .addListener(done -> {
-                    if (!done.isSuccess()) {
-                        conclude(Fate.CRASHED);
-                    }
-                });
+        new Check().start();
     }
 
     private void conclude(Fate found) {
@@ -82,36 +84,35 @@ public final class ServerFate implements RetryGuard.Recipient {
         return "the member at " + server;
     }
 
-    /** Listens to the new connection, whose handshake has a deadline. */
-    private final class Probe implements ServerConnection.Listener {
-        @Override
-        public long cluster() {
-            return 0;
+    /** Attempts new handshakes, each of which has a deadline. */
+    private final class Check implements ConnectionAttempt.Owner {
+        private final long startNanos = connector.nanoTime();
+        private int attempts;
+
+        void start() {
+            attempts++;
+            new ConnectionAttempt(connector, gateway, member, link, this).start(address);
         }
 
         @Override
-        public void onAdmitted(ServerConnection connection, Hello.Member member) {
+        public void onAdmitted(ConnectionAttempt attempt) {
             conclude(Fate.UNHARMED);
-            connection.disconnect();
+            attempt.cancel();
         }
 
         @Override
-        public void onClosed(ServerConnection connection) {
-            conclude(connection.wasRefused() ? Fate.UNHARMED : Fate.CRASHED);
-        }
-
-        @Override
-        public void onMessage(ClientMessage message) {}
-
-        @Override
-        public void onBurstEnd() {}
-
-        @Override
-        public void onError(HostPort from, String what) {}
-
-        @Override
-        public boolean fallsBackToPlaintext(HostPort from) {
-            return false;
+        public void onFailed(ConnectionAttempt attempt) {
+            boolean isLate = connector.nanoTime() - startNanos
+                    >= connector.settings().connectDeadline().toNanos();
+            if (attempt.wasRefused()) {
+                conclude(attempt.isMemberUnreachable() ? Fate.CRASHED : Fate.UNHARMED);
+            } else if (!isRelayed || (attempt.isRelayed() && isLate)) {
+                conclude(Fate.CRASHED);
+            } else if (attempts < RELAYED_CHECKS_MAX && !isLate && !link.isClosed()) {
+                start();
+            } else {
+                conclude(Fate.UNHARMED);
+            }
         }
     }
 }

@@ -4,15 +4,15 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
-import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -41,13 +41,16 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
         /** Called when the connection is closed. Any frames in flight may be lost. */
         void onDisconnected();
+
+        /** {@return whether a call other than a watch awaits its response on this link} */
+        boolean awaitsResponse();
     }
 
     /** A strategy that selects the server to connect to. */
     @FunctionalInterface
     public interface Choice {
         /** Selects the presumed leader, or else the next server in the rotation. */
-        Choice LEADER = (servers, chosen) -> chosen.accept(servers.choose());
+        Choice LEADER = (servers, chosen) -> chosen.accept(servers.target(servers.choose()));
 
         /**
          * Selects a server, possibly asynchronously.
@@ -55,7 +58,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
          * @param servers the known servers
          * @param chosen receives the selected server on the event loop
          */
-        void choose(Servers servers, Consumer<HostPort> chosen);
+        void choose(Servers servers, Consumer<Target> chosen);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerLink.class);
@@ -63,7 +66,6 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     /** The minimum pause. An immediate retry on the same member would get the same response. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private final ClientSettings settings;
     private final Connector connector;
     private final ClientRuntime runtime;
     private final EventLoop loop;
@@ -73,13 +75,21 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private final User user;
     private final Choice choice;
 
-    /** The most recently opened connection, whether or not its handshake has completed; null after it is closed. */
+    /** The attempts to connect; null unless the link is connecting. */
+    private @Nullable ConnectionRace race;
+    /** The search for a direct connection; null unless {@link #admitted} is relayed. */
+    private @Nullable DirectSwitch directSwitch;
+
+    /** The connection that the last race has won; null after it is closed. */
     private @Nullable ServerConnection opened;
-    /** Set to {@link #opened} when the handshake completes, and cleared when the connection is lost or abandoned. */
+    /** Equal to {@link #opened}, but cleared as soon as the connection is abandoned. */
     private @Nullable ServerConnection admitted;
 
     /** The server of {@link #opened}. */
     private @Nullable ServerFate fate;
+
+    /** The address under which the server of {@link #opened} is known, even if it was reached through another. */
+    private HostPort server;
 
     private int node;
     private int voters;
@@ -89,13 +99,13 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink sibling; // another connection of the same client
     private long notBeforeNanos;
-    private boolean withoutTls; // applies to the next attempt
     private String lastError = "no server was reached yet";
     private final Set<String> errorsLogged = new LinkedHashSet<>();
     private boolean closed;
 
     public ServerLink(Connector connector, ClientRuntime runtime, User user, Choice choice) {
-        this.settings = connector.settings();
+        ClientSettings settings = connector.settings();
+        this.server = settings.servers().get(0);
         this.connector = connector;
         this.runtime = runtime;
         this.loop = connector.loop();
@@ -168,7 +178,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     public boolean offer(Bytes head, Bytes body) {
-        return writeQueue.offer(head, body) == WriteQueue.Offer.QUEUED;
+        return (directSwitch == null || !directSwitch.isDraining())
+                && writeQueue.offer(head, body) == WriteQueue.Offer.QUEUED;
     }
 
     public void flush() {
@@ -213,9 +224,9 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     /** Closes the connection to a responsive member in order to try another. {@link User#onDisconnected} follows. */
     @Override
     public void leave(String why) {
-        ServerFate server = server();
-        if (server != null) {
-            server.onExplained();
+        ServerFate left = server();
+        if (left != null) {
+            left.onExplained();
         }
         disconnect(why);
     }
@@ -223,8 +234,9 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private void disconnect(String why) {
         ServerConnection left = admitted;
         if (left != null) {
-            lastError = left.server() + ": " + why;
-            LOG.debug("leaving {}: {}", left.server(), why);
+            lastError = server + ": " + why;
+            LOG.debug("leaving {}: {}", server, why);
+            endDirectSwitch();
             admitted = null; // Cleared immediately, so that no more frames are sent there.
             writeQueue.disconnected(left.channel());
             left.disconnect();
@@ -233,9 +245,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     /** Closes the connection in order to try another member, and avoids this member for a while. */
     public void failed(String why) {
-        ServerConnection silent = admitted;
-        if (silent != null) {
-            servers.failed(silent.server());
+        if (admitted != null) {
+            servers.failed(server);
             disconnect(why);
         }
     }
@@ -243,6 +254,10 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     /** Closes the link permanently. */
     public void close() {
         closed = true;
+        endDirectSwitch();
+        if (race != null) {
+            race.cancel();
+        }
         ServerConnection last = opened;
         if (last != null) {
             last.disconnect();
@@ -259,43 +274,76 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         if (closed) {
             return;
         }
-        choice.choose(servers, this::resolveAndConnect);
+        choice.choose(servers, this::connect);
     }
 
-    private void resolveAndConnect(HostPort server) {
-        connector.resolve(server, servers.failures(), address -> {
-            if (address == null) {
-                onError(server, "its name cannot be resolved");
-                connectAfter(servers.pauseNanos());
-            } else {
-                connect(server, address);
-            }
+    private void connect(Target target) {
+        if (!closed) {
+            ConnectionRace next = new ConnectionRace(connector, this, target, servers.failures());
+            race = next;
+            next.start();
+        }
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Handles a race in which no attempt has succeeded. */
+    void onUnreachable(HostPort address, String why) {
+        race = null;
+        servers.failed(address);
+        lastError = address + ": " + why;
+        LOG.debug("{} cannot be reached: {}", address, why);
+        connectAfter(servers.pauseNanos());
+    }
+
+    /** Starts to use the connection of a successful attempt to reach the server that is known by an address. */
+    void onConnected(HostPort address, ConnectionAttempt winner) {
+        race = null;
+        server = address;
+        fate = new ServerFate(connector, this, address, winner);
+        ServerConnection connection = winner.adopt(this);
+        opened = connection;
+        if (winner.isRelayed()) {
+            LOG.debug("{} relays the connection to {}", winner.server(), address);
+            DirectSwitch search =
+                    new DirectSwitch(connector, this, address, winner.hello().from());
+            directSwitch = search;
+            search.start();
+        }
+        onAdmitted(connection, winner.hello());
+    }
+
+    boolean awaitsResponse() {
+        return user.awaitsResponse();
+    }
+
+    /** Replaces the relayed connection with a direct connection to the same member. */
+    void replaceConnection(ConnectionAttempt direct) {
+        runtime.runTask(() -> {
+            ServerConnection relayed = Objects.requireNonNull(opened);
+            Objects.requireNonNull(fate).onExplained();
+            forget(relayed);
+            relayed.disconnect();
+            user.onDisconnected();
+            onConnected(server, direct);
         });
     }
 
-    private void connect(HostPort server, InetSocketAddress address) {
-        if (closed) {
-            return;
+    private void endDirectSwitch() {
+        if (directSwitch != null) {
+            directSwitch.cancel();
+            directSwitch = null;
         }
-        connector
-                .connect(address, channel -> {
-                    ServerConnection made = new ServerConnection(server, channel, settings, this);
-                    opened = made;
-                    Certificates certificates = withoutTls ? null : settings.certificates();
-                    fate = new ServerFate(connector, server, address, certificates);
-                    made.installOutbound(channel, certificates);
-                    withoutTls = false;
-                })
-                .addListener(done -> {
-                    if (!done.isSuccess()) {
-                        opened = null;
-                        servers.failed(server);
-                        lastError = server + ": " + done.cause().getMessage();
-                        LOG.debug(
-                                "{} cannot be reached: {}", server, done.cause().getMessage());
-                        connectAfter(servers.pauseNanos());
-                    }
-                });
+    }
+
+    private void forget(ServerConnection gone) {
+        endDirectSwitch();
+        writeQueue.disconnected(gone.channel());
+        writeQueue.discard();
+        opened = null;
+        admitted = null;
     }
 
     @Override
@@ -342,43 +390,45 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     @Override
-    public void onError(HostPort server, String problem) {
-        String what = PeerText.oneLine(problem);
-        servers.failed(server);
-        lastError = server + ": " + what;
-        String alike = Connection.withoutLocalPort(opened == null ? null : opened.channel(), lastError);
+    public void onError(HostPort from, String problem) {
+        onProblem(server, PeerText.oneLine(problem), opened == null ? null : opened.channel());
+    }
+
+    /** Records an error of a server, and logs it unless it is a repetition. */
+    void onProblem(HostPort address, String what, @Nullable Channel channel) {
+        servers.failed(address);
+        lastError = address + ": " + what;
+        String alike = Connection.withoutLocalPort(channel, lastError);
         if (!errorsLogged.contains(alike)) {
             if (errorsLogged.size() < ERRORS_LOGGED_MAX) {
                 errorsLogged.add(alike);
             }
-            LOG.warn("cannot use server {}: {}", server, what);
+            LOG.warn("cannot use server {}: {}", address, what);
         }
     }
 
     @Override
-    public boolean fallsBackToPlaintext(HostPort server) {
-        Certificates certificates = settings.certificates();
-        withoutTls = certificates != null && certificates.plainToo() && servers.prefer(server);
-        return withoutTls;
+    public boolean fallsBackToPlaintext(HostPort from) {
+        return false; // The link's connections have completed their handshakes.
     }
 
     @Override
     public void onClosed(ServerConnection gone) {
-        ServerFate server = server();
-        if (server != null && (gone.wasRefused() || closed)) {
-            server.onExplained();
-        } else if (server != null && !gone.hasTimedOut()) {
-            server.onBroken();
+        if (gone != opened) {
+            return; // A direct connection has replaced it.
+        }
+        ServerFate lost = server();
+        if (lost != null && (gone.wasRefused() || closed)) {
+            lost.onExplained();
+        } else if (lost != null && !gone.hasTimedOut()) {
+            lost.onBroken();
         }
         if (admitted != null) {
             connector.responses().onConnectionLost();
-            servers.failed(gone.server());
-            lastError = gone.server() + ": the connection was lost";
+            servers.failed(server);
+            lastError = server + ": the connection was lost";
         }
-        writeQueue.disconnected(gone.channel());
-        writeQueue.discard();
-        opened = null;
-        admitted = null;
+        forget(gone);
         connectAfter(servers.pauseNanos());
         runtime.handle(user::onDisconnected);
     }

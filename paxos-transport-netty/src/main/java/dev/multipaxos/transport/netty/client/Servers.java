@@ -3,7 +3,6 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.transport.netty.io.HostPort;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,6 +31,8 @@ public final class Servers {
      */
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
 
+    private final Map<HostPort, Integer> members = new HashMap<>();
+    private @Nullable HostPort followed; // the redirect that the last choice followed
     private int turn = -1;
     private int leadersInTurn; // the number of consecutive redirects that were followed
     private int failures;
@@ -45,9 +46,11 @@ public final class Servers {
     }
 
     /** Records the member addresses that a member reported. The seed addresses are kept. */
-    public void learn(Collection<HostPort> members) {
+    public void learn(Map<Integer, HostPort> addresses) {
+        members.clear();
+        addresses.forEach((member, address) -> members.put(address, member));
         Set<HostPort> all = new LinkedHashSet<>(seeds);
-        all.addAll(members);
+        all.addAll(addresses.values());
         known = new ArrayList<>(all);
         avoidedUntilNanos.keySet().retainAll(all);
     }
@@ -87,7 +90,9 @@ public final class Servers {
     public HostPort choose() {
         HostPort preferred = leader;
         leader = null;
+        followed = null;
         if (preferred != null && ++leadersInTurn <= known.size()) {
+            followed = preferred;
             return preferred;
         }
         leadersInTurn = 0;
@@ -96,6 +101,11 @@ public final class Servers {
             turn = (turn + 1) % known.size();
         }
         return known.get(turn); // Recently failed servers were skipped, unless all servers have failed.
+    }
+
+    /** {@return the target for an address that has just been chosen} */
+    public Target target(HostPort chosen) {
+        return new Target(chosen, members.getOrDefault(chosen, 0), chosen.equals(followed));
     }
 
     /** Resets the backoff after a successful response. */

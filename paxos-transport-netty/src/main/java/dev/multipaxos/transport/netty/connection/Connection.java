@@ -13,6 +13,7 @@ import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -44,6 +45,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
     /** The reason with which a member closes its clients' connections in an orderly stop. */
     public static final String SHUTTING_DOWN = "the member is shutting down";
+
+    /** The start of the reason with which a member refuses to relay a connection to a member that it cannot reach. */
+    public static final String UNREACHABLE = "the requested member does not respond: ";
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     /** The number of ping intervals without inbound data after which the connection is closed. */
@@ -105,6 +109,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
      */
     public void onPong(Bytes kind) {}
 
+    /** Handles a {@link Frame#RELAY} frame, which only some connections expect. */
+    public void onRelay(Bytes body) throws FrameException {
+        throw new FrameException("sent a relay frame on a connection that is not relayed");
+    }
+
     /** Called when the peer closes the connection with a reason. */
     public abstract void onRefused(String reason);
 
@@ -161,6 +170,22 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         admitted = true;
         cancel(deadline);
         decoder.bodyBytesMax(frameBytesMax);
+    }
+
+    /**
+     * Passes the channel to a handler that receives the undecoded bytes from now on. This object gets no further
+     * events, not even {@link #onClosed}.
+     */
+    public final void handOver(Channel channel, ChannelHandler successor) {
+        cancel(deadline);
+        cancel(intervals);
+        channel.pipeline().replace(this, null, successor);
+        channel.pipeline().remove(decoder);
+    }
+
+    /** {@return whether this side has begun to close the connection} */
+    public final boolean isClosing() {
+        return closing;
     }
 
     /** Sends the reason for a refusal and closes. Further inbound frames are ignored. */
@@ -356,6 +381,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                 }
             }
             case Frame.PONG -> onPong(frame.body());
+            case Frame.RELAY -> onRelay(frame.body());
             default -> throw new FrameException("sent a frame of unknown kind " + frame.kind());
         }
     }

@@ -37,6 +37,11 @@ public record Frame(byte kind, Bytes body) {
      * delay short frames.
      */
     public static final byte LONG_HELLO = 7;
+    /**
+     * Marks a client connection that one member relays to another. The relaying member sends the client an empty frame
+     * before the other member's hello. It sends the other member the client's identity before the client's first frame.
+     */
+    public static final byte RELAY = 8;
 
     /**
      * The maximum body size of a short frame. Heartbeats, votes and all election messages are short, except for a

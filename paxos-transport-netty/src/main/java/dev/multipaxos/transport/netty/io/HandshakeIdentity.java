@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the identity that the sender claims in its hello (the handshake frame). The sender's certificate must prove
@@ -20,6 +21,15 @@ public final class HandshakeIdentity {
         } catch (WireException e) {
             // The layer above decides whether to reject a hello that this class cannot read.
             return 0;
+        }
+    }
+
+    /** {@return the hello if it is a client's request for a particular member; otherwise null} */
+    public static Hello.@Nullable Client forMember(Bytes hello) {
+        try {
+            return HelloCodec.decode(hello) instanceof Hello.Client client && client.member() != 0 ? client : null;
+        } catch (WireException e) {
+            return null;
         }
     }
 }

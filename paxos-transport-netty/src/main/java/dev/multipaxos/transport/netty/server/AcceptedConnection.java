@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ public final class AcceptedConnection extends Connection {
     private long reportedNanos; // when this side last told the member that data is arriving
     private long client;
     private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
+    private boolean mayVouch; // whether a relaying member may still replace that identity
+    private boolean isRelayed; // whether this member relays the connection to another member
 
     AcceptedConnection(
             InboundConnections inboundConnections,
@@ -60,6 +63,9 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException {
+        if (isRelayed) {
+            throw new FrameException("sent a second hello");
+        }
         // Authenticate first. The node records the contents of every hello (handshake frame) that it checks, and must
         // not record the hello of an impostor.
         String authenticationError = authenticationError(HandshakeIdentity.node(hello));
@@ -83,6 +89,8 @@ public final class AcceptedConnection extends Connection {
             inboundConnections.admitPeer(sender, this);
         } else if (kind != Frame.HELLO) {
             throw new FrameException("identified as a client, but sent a hello that only nodes may send");
+        } else if (relays(context, hello, answer)) {
+            return;
         } else {
             client = inboundConnections.admitClient(this);
             if (client == 0) {
@@ -90,6 +98,7 @@ public final class AcceptedConnection extends Connection {
                 return;
             }
             caller = inboundConnections.caller(names());
+            mayVouch = true;
             writeQueue.connected(channel);
         }
         admit(frameBytesMax);
@@ -113,6 +122,30 @@ public final class AcceptedConnection extends Connection {
         reportedNanos = System.nanoTime();
         inboundConnections.activity(from.node()).incrementAndGet();
         send(context, Frame.PONG, KINDS);
+    }
+
+    /** Relays or refuses the connection if the client asks for another member, and returns whether it does. */
+    private boolean relays(ChannelHandlerContext context, Bytes hello, Bytes own) {
+        Hello.Client request = HandshakeIdentity.forMember(hello);
+        if (request == null || request.member() == HandshakeIdentity.node(own)) {
+            return false;
+        }
+        String problem = inboundConnections.relay(this, context, request);
+        isRelayed = problem == null;
+        send(context, Frame.RELAY, Bytes.EMPTY);
+        if (problem != null) {
+            refuse(context, problem);
+        }
+        return true;
+    }
+
+    @Override
+    public void onRelay(Bytes body) throws FrameException {
+        if (!mayVouch) {
+            throw new FrameException("sent a relay frame that does not directly follow a client's handshake");
+        }
+        mayVouch = false;
+        caller = inboundConnections.vouchedCaller(names(), RelayedCaller.decode(body));
     }
 
     /**
@@ -168,6 +201,7 @@ public final class AcceptedConnection extends Connection {
     public void onData(Bytes frame) {
         InboundConnections.Sender from = sender;
         if (from == null) {
+            mayVouch = false;
             receiver.onClient(client, caller, frame);
         } else if (from.hello() == Frame.BULK_HELLO) {
             receiver.onBulk(from.node(), frame);
@@ -193,7 +227,9 @@ public final class AcceptedConnection extends Connection {
     @Override
     public void onClosed(Channel closed, boolean wasAdmitted) {
         if (!wasAdmitted) {
-            inboundConnections.closedUnadmitted();
+            if (!isRelayed) {
+                inboundConnections.closedUnadmitted();
+            }
         } else if (sender != null) {
             inboundConnections.peerClosed(sender, this);
         } else {

@@ -4,9 +4,13 @@ import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.io.FrameException;
+import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,6 +50,8 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     private final AtomicInteger clientCount = new AtomicInteger();
     private final AtomicInteger handshakeCount = new AtomicInteger();
     private final AtomicLong lastClient = new AtomicLong();
+    private final MemberAddresses members = new MemberAddresses();
+    private volatile PeerLink.@Nullable Shared outbound; // null until the transport has started
     private volatile boolean closed;
 
     public InboundConnections(
@@ -103,14 +109,72 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
 
     /** {@return the id of the new client, or 0 if the client limit is reached} */
     long admitClient(AcceptedConnection connection) {
-        if (clientCount.incrementAndGet() > options.clientConnectionsMax()) {
-            clientCount.decrementAndGet();
+        if (!countClient()) {
             return 0;
         }
-        handshakeCount.decrementAndGet();
         long id = lastClient.incrementAndGet();
         clients.put(id, connection);
         return id;
+    }
+
+    private boolean countClient() {
+        if (clientCount.incrementAndGet() > options.clientConnectionsMax()) {
+            clientCount.decrementAndGet();
+            return false;
+        }
+        handshakeCount.decrementAndGet();
+        return true;
+    }
+
+    /** {@return the members to which connections may be relayed} */
+    public MemberAddresses members() {
+        return members;
+    }
+
+    /** Provides the resources for the connections that relays open. */
+    void relayWith(PeerLink.Shared links) {
+        outbound = links;
+    }
+
+    /**
+     * Starts to relay a client's connection. The connection counts as a client until it closes, but the receiver never
+     * learns of it.
+     *
+     * @return why the connection cannot be relayed; null if the relay has started
+     */
+    @Nullable
+    String relay(AcceptedConnection connection, ChannelHandlerContext context, Hello.Client hello) {
+        HostPort address = members.get(hello.member());
+        PeerLink.Shared links = outbound;
+        if (address == null || links == null) {
+            return "cannot relay the connection: this node knows no member " + hello.member();
+        } else if (!countClient()) {
+            return clientsFull();
+        }
+        context.channel().closeFuture().addListener(ended -> clientCount.decrementAndGet());
+        CertificateNames names = connection.names();
+        RelayedCaller caller = new RelayedCaller(names == null ? "" : names.client(), authorizer != null);
+        // The relay starts in a later task, so that the caller learns of it before a failure closes the connection.
+        context.executor().execute(new Relay(links, connection, context, hello, address, caller)::start);
+        return null;
+    }
+
+    /**
+     * {@return the identity of a relayed client}
+     *
+     * @param relay the certificate of the connection that vouches for the client; null without TLS
+     * @throws FrameException if the statement must not be believed, or would lift the client's restrictions
+     */
+    Caller vouchedCaller(@Nullable CertificateNames relay, RelayedCaller client) throws FrameException {
+        if (relay == null ? !client.name().isEmpty() : !members.includes(relay)) {
+            throw new FrameException("vouched for a client without the certificate of a current member");
+        } else if (authorizer != null) {
+            return new Caller(client.name(), authorizer);
+        } else if (client.isRestricted()) {
+            throw new FrameException("came through a member that has an authorizer, but this member has none:"
+                    + " configure the same authorizer on all members");
+        }
+        return Caller.ANYBODY;
     }
 
     /** {@return why a plaintext connection is refused, or null if plaintext is allowed} */

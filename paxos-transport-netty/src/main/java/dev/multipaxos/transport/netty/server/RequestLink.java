@@ -5,6 +5,7 @@ import dev.multipaxos.spi.Transport.Link;
 import dev.multipaxos.spi.Transport.LinkListener;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
@@ -37,6 +38,7 @@ public final class RequestLink implements Link {
     private final PeerLink.Shared shared;
     private final HostPort to;
     private final Bytes hello;
+    private final Hello.@Nullable Client requested; // the hello, if it asks for a particular member
     private final boolean isOneShot;
     private final int frameBytesMax;
     private final LinkListener listener;
@@ -74,6 +76,7 @@ public final class RequestLink implements Link {
         this.shared = shared;
         this.to = to;
         this.hello = hello;
+        this.requested = HandshakeIdentity.forMember(hello);
         this.isOneShot = request != null;
         if (request != null) {
             unsent.add(request);
@@ -196,6 +199,7 @@ public final class RequestLink implements Link {
         private final InetSocketAddress address;
         private final int attempt;
         private boolean retriesInPlaintext;
+        private boolean isRelayed;
 
         RequestConnection(InetSocketAddress address, int attempt) {
             super(shared.options().handshakeDeadline(), shared.options().pingInterval());
@@ -227,7 +231,8 @@ public final class RequestLink implements Link {
         public void onHello(ChannelHandlerContext context, Bytes theirs, byte kind) {
             int claimedNode = HandshakeIdentity.node(theirs);
             CertificateNames names = names();
-            String unproved = names == null || claimedNode == 0 ? null : names.problem(claimedNode);
+            // A relaying member has checked the certificate of the member whose hello it passes on.
+            String unproved = names == null || claimedNode == 0 || isRelayed ? null : names.problem(claimedNode);
             if (unproved != null) {
                 fail(unproved);
                 refuse(context, unproved);
@@ -239,6 +244,12 @@ public final class RequestLink implements Link {
                 closeNow(context.channel());
                 return;
             }
+            if (requested != null && requested.member() != claimedNode) {
+                fail("node " + claimedNode + " responded instead of node " + requested.member()
+                        + ", and its library version cannot relay connections");
+                closeNow(context.channel());
+                return;
+            }
             admit(frameBytesMax);
             ping();
             admitted = context;
@@ -246,6 +257,14 @@ public final class RequestLink implements Link {
                 limit.cancel(false);
             }
             flush();
+        }
+
+        @Override
+        public void onRelay(Bytes body) throws FrameException {
+            if (requested == null) {
+                super.onRelay(body);
+            }
+            isRelayed = true;
         }
 
         /** {@return the reason if the member's hello is a refusal, otherwise null} */

@@ -65,10 +65,9 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
             warnOfPlaintext(address, certificates);
         }
         Resolver resolver = new Resolver("paxos-netty-resolver");
-        return new TransportState(
-                bound.channel(),
-                inboundConnections,
-                new PeerLink.Shared(options, loops, resolver, receiver, certificates));
+        PeerLink.Shared links = new PeerLink.Shared(options, loops, resolver, receiver, certificates);
+        inboundConnections.relayWith(links);
+        return new TransportState(bound.channel(), inboundConnections, links);
     }
 
     private static void warnOfPlaintext(HostPort address, @Nullable Certificates certificates) {

@@ -274,6 +274,11 @@ final class CatalogLocator implements Locator, Route {
         }
     }
 
+    /** {@return whether a call other than a watch may be waiting for a response from a host} */
+    boolean awaitsResponseFrom(int from) {
+        return called.contains(from) && (calls.awaitsLeader() || calls.awaitsNearest());
+    }
+
     void onDisconnected(int from) {
         nearest.onDisconnected(from);
         if (called.remove(from) && (host == from || host == 0)) {

@@ -7,6 +7,7 @@ import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.ServerFate;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
+import dev.multipaxos.transport.netty.client.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -199,9 +200,9 @@ public final class HostCluster implements ClientRuntime.Cluster {
             this.link = new ServerLink(connector, runtime, this, this::choose);
         }
 
-        private void choose(Servers seeds, Consumer<HostPort> chosen) {
+        private void choose(Servers seeds, Consumer<Target> chosen) {
             HostPort address = addresses.get(host);
-            chosen.accept(address == null ? seeds.choose() : address);
+            chosen.accept(address == null ? seeds.target(seeds.choose()) : new Target(address, host, true));
         }
 
         @Override
@@ -254,6 +255,11 @@ public final class HostCluster implements ClientRuntime.Cluster {
                 LOG.warn("host {} sent a malformed message: {}", host, e.getMessage());
                 link.failed("it sent a malformed message");
             }
+        }
+
+        @Override
+        public boolean awaitsResponse() {
+            return byId.values().stream().anyMatch(group -> group.awaitsResponseFrom(host));
         }
 
         @Override

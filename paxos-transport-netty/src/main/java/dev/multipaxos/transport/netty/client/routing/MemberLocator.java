@@ -186,8 +186,8 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 LOG.warn("node {} has an address that cannot be used: {}", node, e.getMessage());
             }
         });
-        leader.servers().learn(members.values());
-        nearest.servers().learn(members.values());
+        leader.servers().learn(members);
+        nearest.servers().learn(members);
         return members;
     }
 
@@ -209,6 +209,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         public void onDisconnected() {
             calls.onDisconnected();
             membershipCalls.onDisconnected();
+        }
+
+        @Override
+        public boolean awaitsResponse() {
+            return calls.awaitsLeader();
         }
 
         @Override
@@ -294,6 +299,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         @Override
         public void onDisconnected() {
             calls.nearestReads().onLost();
+        }
+
+        @Override
+        public boolean awaitsResponse() {
+            return calls.awaitsNearest();
         }
 
         @Override

@@ -2,9 +2,11 @@ package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.Connector;
+import dev.multipaxos.transport.netty.client.Reachability;
 import dev.multipaxos.transport.netty.client.ServerConnection;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
+import dev.multipaxos.transport.netty.client.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -31,10 +33,10 @@ final class NearestMemberSelector implements ServerLink.Choice {
     }
 
     @Override
-    public void choose(Servers servers, Consumer<HostPort> chosen) {
+    public void choose(Servers servers, Consumer<Target> chosen) {
         List<HostPort> candidates = servers.candidates();
         if (candidates.size() < 2) {
-            chosen.accept(servers.choose());
+            chosen.accept(servers.target(servers.choose()));
         } else {
             new Race(servers, candidates.size(), chosen).start(candidates);
         }
@@ -46,12 +48,12 @@ final class NearestMemberSelector implements ServerLink.Choice {
      */
     private final class Race {
         private final Servers servers;
-        private final Consumer<HostPort> chosen;
+        private final Consumer<Target> chosen;
         private final List<Channel> channels = new ArrayList<>();
         private int running;
         private boolean over;
 
-        Race(Servers servers, int runners, Consumer<HostPort> chosen) {
+        Race(Servers servers, int runners, Consumer<Target> chosen) {
             this.servers = servers;
             this.running = runners;
             this.chosen = chosen;
@@ -67,14 +69,19 @@ final class NearestMemberSelector implements ServerLink.Choice {
                     }
                 });
             }
-            connector.loop().schedule(this::giveUp, settings.connectDeadline().toNanos(), TimeUnit.NANOSECONDS);
+            // If only other addresses have ever responded, the client probably reaches the candidates through a relay.
+            Reachability reachability = connector.reachability();
+            long nanos = reachability.hasGateway() && candidates.stream().noneMatch(reachability::hasResponded)
+                    ? Connector.HEAD_START_NANOS
+                    : settings.connectDeadline().toNanos();
+            connector.loop().schedule(this::giveUp, nanos, TimeUnit.NANOSECONDS);
         }
 
         private void connect(HostPort server, InetSocketAddress address) {
             connector
                     .connect(address, channel -> {
                         channels.add(channel);
-                        new ServerConnection(server, channel, settings, new Runner(server))
+                        new ServerConnection(server, 0, channel, settings, new Runner(server))
                                 .installOutbound(channel, settings.certificates());
                     })
                     .addListener(done -> {
@@ -100,7 +107,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
         private void end(HostPort server) {
             over = true;
             channels.forEach(Channel::close);
-            chosen.accept(server);
+            chosen.accept(servers.target(server));
         }
 
         /** The listener for one candidate connection. */

@@ -1,0 +1,203 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to open a connection and to complete its handshake. If plaintext is allowed and the server has no TLS,
+ * the attempt continues in plaintext. Owned by one event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+final class ConnectionAttempt implements ServerConnection.Listener {
+
+    /** Receives the outcome of an attempt, unless the attempt was cancelled. */
+    interface Owner {
+        /** Called when the handshake is complete. The owner must adopt the connection or cancel the attempt. */
+        void onAdmitted(ConnectionAttempt attempt);
+
+        /** Called when the attempt has failed, or when its connection was closed before anybody adopted it. */
+        void onFailed(ConnectionAttempt attempt);
+
+        /** Reports an error that deserves a warning. {@link #onFailed} follows. */
+        default void onProblem(ConnectionAttempt attempt) {}
+    }
+
+    private final Connector connector;
+    private final HostPort server;
+    private final int member;
+    private final ServerLink link;
+    private final Owner owner;
+    private @Nullable InetSocketAddress address;
+    private @Nullable ServerConnection connection;
+    private Hello.@Nullable Member hello;
+    private boolean usesTls;
+    private boolean retriesInPlaintext;
+    private boolean ended;
+    private String error = "the connection was closed during the handshake";
+
+    /**
+     * Creates an attempt without starting it.
+     *
+     * @param member the member to ask for; 0 for the one that responds
+     * @param link the link whose cluster the server must belong to
+     */
+    ConnectionAttempt(Connector connector, HostPort server, int member, ServerLink link, Owner owner) {
+        this.connector = connector;
+        this.server = server;
+        this.member = member;
+        this.link = link;
+        this.owner = owner;
+        this.usesTls = connector.settings().certificates() != null;
+    }
+
+    /** Resolves the server's name and connects. {@code turn} selects among several addresses of the name. */
+    void start(int turn) {
+        connector.resolve(server, turn, resolved -> {
+            if (resolved != null) {
+                start(resolved);
+            } else if (!ended) {
+                onError(server, "its name cannot be resolved");
+                fail();
+            }
+        });
+    }
+
+    void start(InetSocketAddress resolved) {
+        if (ended) {
+            return;
+        }
+        address = resolved;
+        connector
+                .connect(resolved, channel -> {
+                    ServerConnection made = new ServerConnection(server, member, channel, connector.settings(), this);
+                    connection = made;
+                    made.installOutbound(channel, usesTls ? connector.settings().certificates() : null);
+                })
+                .addListener(done -> {
+                    if (!done.isSuccess()) {
+                        error = String.valueOf(done.cause().getMessage());
+                        fail();
+                    }
+                });
+    }
+
+    /** Ends the attempt and closes its connection. */
+    void cancel() {
+        ended = true;
+        if (connection != null) {
+            connection.disconnect();
+        }
+    }
+
+    /** Ends a successful attempt, and passes its connection to a new listener. */
+    ServerConnection adopt(ServerConnection.Listener listener) {
+        ended = true;
+        ServerConnection made = Objects.requireNonNull(connection);
+        made.listen(listener);
+        return made;
+    }
+
+    private void fail() {
+        if (!ended) {
+            ended = true;
+            if (hello != null || isRelayed()) {
+                connector.reachability().onResponse(server, address());
+            } else {
+                connector.reachability().onFailure(server);
+            }
+            owner.onFailed(this);
+        }
+    }
+
+    HostPort server() {
+        return server;
+    }
+
+    InetSocketAddress address() {
+        return Objects.requireNonNull(address);
+    }
+
+    /** {@return the hello of the member that has admitted the client} */
+    Hello.Member hello() {
+        return Objects.requireNonNull(hello);
+    }
+
+    String error() {
+        return error;
+    }
+
+    @Nullable
+    Channel channel() {
+        return connection == null ? null : connection.channel();
+    }
+
+    /** {@return whether the server has announced that it is not the requested member, and acts as a relay} */
+    boolean isRelayed() {
+        return connection != null && connection.isRelayed();
+    }
+
+    boolean wasRefused() {
+        return connection != null && connection.wasRefused();
+    }
+
+    /** {@return whether a relay has reported that the requested member does not respond} */
+    boolean isMemberUnreachable() {
+        return connection != null && connection.isMemberUnreachable();
+    }
+
+    @Override
+    public long cluster() {
+        return link.cluster();
+    }
+
+    @Override
+    public @Nullable String instanceProblem(long instanceId) {
+        return link.instanceProblem(instanceId);
+    }
+
+    @Override
+    public void onAdmitted(ServerConnection admitted, Hello.Member theirs) {
+        hello = theirs;
+        connector.reachability().onResponse(server, address());
+        owner.onAdmitted(this);
+    }
+
+    @Override
+    public void onMessage(ClientMessage message) {}
+
+    @Override
+    public void onBurstEnd() {}
+
+    @Override
+    public void onError(HostPort from, String what) {
+        if (!ended) {
+            error = PeerText.oneLine(what);
+            owner.onProblem(this);
+        }
+    }
+
+    @Override
+    public boolean fallsBackToPlaintext(HostPort from) {
+        Certificates certificates = connector.settings().certificates();
+        retriesInPlaintext = certificates != null && certificates.plainToo();
+        return retriesInPlaintext;
+    }
+
+    @Override
+    public void onClosed(ServerConnection closed) {
+        if (retriesInPlaintext) {
+            retriesInPlaintext = false;
+            usesTls = false;
+            start(address());
+        } else {
+            fail();
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.transport.netty.io.HostPort;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects to a {@link Target}. The target's own address gets a head start. If that address fails or stays silent, the
+ * race asks the members at other addresses to relay the connection, one after another, as in RFC 8305. The first
+ * complete handshake wins. Owned by one event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The timer's task checks whether the race is over.
+final class ConnectionRace implements ConnectionAttempt.Owner {
+    private final Connector connector;
+    private final Reachability reachability;
+    private final ServerLink link;
+    private final Target target;
+    private final int turn;
+    private final ConnectionAttempt direct;
+    private final Queue<HostPort> alternatives;
+    private final List<ConnectionAttempt> running = new ArrayList<>();
+
+    // A member that has responded at its own address before is probably down if that address fails. If it never has,
+    // the client probably has no route to the address. A thorough race makes neither assumption.
+    private final boolean hasResponded;
+    private final boolean isThorough;
+
+    private @Nullable ScheduledFuture<?> timer;
+    private boolean hasAskedOthers;
+    private String relayError = "";
+    private boolean isOver;
+
+    /** Creates a race. {@code turn} selects among several addresses of a name. */
+    ConnectionRace(Connector connector, ServerLink link, Target target, int turn) {
+        this.connector = connector;
+        this.reachability = connector.reachability();
+        this.link = link;
+        this.target = target;
+        this.turn = turn;
+        this.direct =
+                new ConnectionAttempt(connector, target.address(), target.isExact() ? target.member() : 0, link, this);
+        this.alternatives =
+                reachability.alternatives(target.address(), connector.settings().servers());
+        this.hasResponded = reachability.hasResponded(target.address());
+        this.isThorough = reachability.isDueForThoroughAttempt(target.address());
+    }
+
+    void start() {
+        running.add(direct);
+        askNextAfter(reachability.wasBypassed(target.address()) ? 0 : Connector.HEAD_START_NANOS);
+        direct.start(turn);
+    }
+
+    /** Ends the race without a result. */
+    void cancel() {
+        isOver = true;
+        cancelTimer();
+        running.forEach(ConnectionAttempt::cancel);
+        running.clear();
+    }
+
+    private void cancelTimer() {
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    private void askNextAfter(long nanos) {
+        cancelTimer();
+        if (!alternatives.isEmpty()) {
+            timer = connector.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void onTimer() {
+        // If a relay is already waiting for the member, a second relay would only wait too.
+        if (!isOver && running.stream().noneMatch(ConnectionAttempt::isRelayed)) {
+            askNext();
+        }
+    }
+
+    private void askNext() {
+        HostPort gateway = alternatives.remove();
+        ConnectionAttempt attempt = new ConnectionAttempt(connector, gateway, target.member(), link, this);
+        hasAskedOthers = true;
+        running.add(attempt);
+        askNextAfter(Connector.HEAD_START_NANOS);
+        InetSocketAddress resolved = reachability.resolved(gateway);
+        if (resolved == null) {
+            attempt.start(turn);
+        } else {
+            attempt.start(resolved);
+        }
+    }
+
+    @Override
+    public void onAdmitted(ConnectionAttempt attempt) {
+        boolean isOther = attempt != direct && target.member() != 0;
+        if (isOther && attempt.hello().from() != target.member()) {
+            attempt.cancel();
+            onEnded(attempt, "its library version cannot relay connections");
+            return;
+        }
+        if (isOther) {
+            reachability.onBypassed(target.address());
+        }
+        running.remove(attempt);
+        cancel();
+        link.onConnected(isOther ? target.address() : attempt.server(), attempt);
+    }
+
+    @Override
+    public void onProblem(ConnectionAttempt attempt) {
+        if (attempt == direct && !attempt.isMemberUnreachable()) {
+            link.onProblem(attempt.server(), attempt.error(), attempt.channel());
+        }
+    }
+
+    @Override
+    public void onFailed(ConnectionAttempt attempt) {
+        onEnded(attempt, attempt.error());
+    }
+
+    private void onEnded(ConnectionAttempt attempt, String error) {
+        running.remove(attempt);
+        if (attempt != direct && target.member() != 0) {
+            relayError = "; through " + attempt.server() + ": " + error;
+        }
+        if (attempt == direct && isRelayPromising()) {
+            askNext();
+        } else if (running.isEmpty()) {
+            fail(direct.error());
+        } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded && !isThorough) {
+            boolean isSilent = running.contains(direct);
+            if (isSilent) {
+                reachability.onFailure(target.address());
+            }
+            fail(isSilent ? "it does not respond" : direct.error());
+        }
+    }
+
+    private boolean isRelayPromising() {
+        return target.member() != 0
+                && !hasAskedOthers
+                && !alternatives.isEmpty()
+                && reachability.hasResponded(alternatives.element())
+                && (!hasResponded || isThorough);
+    }
+
+    private void fail(String directError) {
+        cancel();
+        link.onUnreachable(target.address(), directError + relayError);
+    }
+}
