@@ -324,7 +324,8 @@ final class ClusterProbe {
                 return;
             }
             relaysDue.forEach((address, due) -> {
-                if (!hasResponded(address)) {
+                boolean hasRespondedElsewhere = descriptions.stream().anyMatch(known -> isOwnResponse(address, known));
+                if (!hasResponded(address) && !hasRespondedElsewhere) {
                     relaying.add(address);
                     CompletableFuture<?> unused = due.thenCompose(
                                     isDue -> isDue ? relay(through, address) : CompletableFuture.completedFuture(null))

@@ -160,6 +160,7 @@ public final class ClientCodec {
                     ClientProto.Submit.newBuilder()
                             .setId(submit.id())
                             .setBodyBytes(submit.commands().length())
+                            .setTimeoutMillis(submit.timeoutMillis())
                             .build());
         } else if (message instanceof ClientMessage.Query query) {
             return new DecodedHeader(
@@ -252,7 +253,8 @@ public final class ClientCodec {
         switch (kind) {
             case ClientHead.SUBMIT_FIELD_NUMBER -> {
                 ClientProto.Submit submit = HeaderFields.readMessage(in, SUBMIT);
-                return new ClientMessage.Submit(submit.getId(), body.take(submit.getBodyBytes()));
+                return new ClientMessage.Submit(submit.getId(), body.take(submit.getBodyBytes()), (int)
+                        HeaderFields.notNegative("the timeout", submit.getTimeoutMillis()));
             }
             case ClientHead.QUERY_FIELD_NUMBER -> {
                 ClientProto.Query query = HeaderFields.readMessage(in, QUERY);

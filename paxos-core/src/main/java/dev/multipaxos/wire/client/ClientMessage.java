@@ -26,8 +26,15 @@ public sealed interface ClientMessage {
      *
      * @param id the request id, which increases with each frame
      * @param commands the commands, in the layout of {@link Commands}
+     * @param timeoutMillis the longest time that any of the application's commands has left until its deadline; 0 if
+     *     the frame has no such command, or the client runs an earlier version
      */
-    record Submit(long id, Bytes commands) implements ClientMessage {}
+    record Submit(long id, Bytes commands, int timeoutMillis) implements ClientMessage {
+        /** Creates a request whose deadline is unknown. */
+        public Submit(long id, Bytes commands) {
+            this(id, commands, 0);
+        }
+    }
 
     /**
      * A read request.

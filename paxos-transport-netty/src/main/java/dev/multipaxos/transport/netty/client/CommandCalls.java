@@ -113,7 +113,9 @@ public final class CommandCalls {
             resend = true;
             return false;
         }
-        frames.add(new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload));
+        frames.add(
+                new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload),
+                call.deadlineNanos - now);
         call.markSent(frames.id(), now, window);
         session.recordSent(now);
         return true;

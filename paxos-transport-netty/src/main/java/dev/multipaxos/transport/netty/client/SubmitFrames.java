@@ -21,6 +21,7 @@ public final class SubmitFrames {
     private final int commandsBytesMax;
     private byte[] commands = new byte[8 * 1024];
     private int bytes;
+    private long timeoutNanos; // the longest time that a command of the current frame has left; 0 if none has any
     private long lastId;
 
     SubmitFrames(int frameBytesMax) {
@@ -42,6 +43,12 @@ public final class SubmitFrames {
         return bytes > 0 && bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax;
     }
 
+    /** Adds a command of the application, which has the given time left until its deadline. */
+    void add(Command command, long leftNanos) {
+        timeoutNanos = Math.max(timeoutNanos, Math.max(1, leftNanos));
+        add(command);
+    }
+
     void add(Command command) {
         int needed = bytes + Commands.encodedBytes(command);
         if (needed > commands.length) {
@@ -56,9 +63,11 @@ public final class SubmitFrames {
             return true;
         }
         Bytes body = Bytes.wrap(commands, 0, bytes);
+        int timeoutMillis = (int) Math.min(Integer.MAX_VALUE, (timeoutNanos + 999_999) / 1_000_000);
         bytes = 0;
+        timeoutNanos = 0;
         lastId++;
-        return to.offer(new ClientMessage.Submit(lastId, body));
+        return to.offer(new ClientMessage.Submit(lastId, body, timeoutMillis));
     }
 
     /** Queues a query under the next id. Returns false if the queue is full. */
