@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.ApplyProgress;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -11,15 +12,19 @@ import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.SessionRefresh;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Collects commands while slots are in flight, and closes a batch as soon as the pipeline has capacity. No timer is
  * involved: when the disk is busy, slots stay in flight longer, so more commands accumulate and the batches grow
- * ({@code docs/internals/protocol.md} §11). Owned by the event loop.
+ * ({@code docs/internals/protocol.md} §11). The {@link LogPacer} limits the work in the log, and the remaining commands
+ * wait in the {@link CommandQueue}, which may refuse them. Owned by the event loop.
  */
 public final class Batcher {
 
@@ -39,24 +44,40 @@ public final class Batcher {
          * @param bytes the size of those commands
          */
         void dropped(int bytes);
-    }
 
-    /** A queue entry: either one local command or a run of remote commands. */
-    private record Chunk(
-            @Nullable Command command,
-            @Nullable ProposeCall<?> call,
-            Bytes commands,
-            @Nullable Origin origin,
-            int count,
-            int bytes) {
+        /**
+         * Reports that consecutive commands of a session were refused before entering a slot, because this node is
+         * overloaded.
+         *
+         * @param bytes the size of those commands
+         */
+        default void refused(long session, long firstSequence, int count, int bytes) {
+            dropped(bytes);
+        }
 
-        boolean isOver() {
-            return call != null && call.isOver();
+        /** Reports that the sender's commands have joined a backlog. This may be reported repeatedly. */
+        default void delayed() {}
+
+        /** {@return how long the sender waits for the results; 0 if that is unknown} */
+        default long timeoutNanos() {
+            return 0;
         }
     }
 
+    /** What the batcher needs to know of the state machine. */
+    public record Downstream(Supplier<ApplyProgress> progress, BooleanSupplier isOrdered) {}
+
     /** While this many slots are in flight, a batch that is not full waits until one of those slots is chosen. */
     public static final int SLOTS_IN_FLIGHT = 4;
+
+    /**
+     * From this commit latency on, batches that are not full are also proposed at even intervals. Otherwise a command
+     * would wait for a large part of a round trip before its own round trip begins.
+     */
+    private static final long DISTANT_NANOS = 16_000_000;
+
+    /** The number of those intervals in one commit latency. */
+    private static final int DISTANT_SLOTS = 16;
 
     private static final int CHUNKS_EXPECTED_MAX = 1_024;
 
@@ -67,9 +88,11 @@ public final class Batcher {
     private final RequestBudget requestBudget;
     private final LogClock clock;
     private final @Nullable SessionGrace grace;
-    private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
-
-    private long waitingBytes;
+    private final @Nullable Downstream downstream; // if null, the work in the log is not limited
+    private final LogPacer pacer = new LogPacer();
+    private final CommandQueue waiting;
+    private Consumer<ProposeCall<?>> localRefuser = ProposeCall::markForResend;
+    private boolean isHeldBack;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
     private long clockReadNanos;
@@ -83,7 +106,19 @@ public final class Batcher {
     }
 
     public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock, @Nullable SessionGrace grace) {
+        this(batchBytes, requestBudget, clock, grace, null);
+    }
+
+    public Batcher(
+            int batchBytes,
+            RequestBudget requestBudget,
+            LogClock clock,
+            @Nullable SessionGrace grace,
+            @Nullable Downstream downstream) {
         this.grace = grace;
+        this.downstream = downstream;
+        this.waiting =
+                new CommandQueue(requestBudget, downstream == null ? () -> false : downstream.isOrdered(), this::refuse);
         this.batchBytes = batchBytes;
         this.requestBudget = requestBudget;
         this.clock = clock;
@@ -104,7 +139,12 @@ public final class Batcher {
         if (call != null) {
             call.inBatcher();
         }
-        add(new Chunk(command, call, Bytes.EMPTY, null, 0, Commands.encodedBytes(command)));
+        waiting.add(new QueuedCommands(command, call));
+    }
+
+    /** Sets the receiver of the local calls whose commands are refused because this node is overloaded. */
+    void refuseLocalCallsBy(Consumer<ProposeCall<?>> refuser) {
+        localRefuser = refuser;
     }
 
     /**
@@ -112,12 +152,7 @@ public final class Batcher {
      * commands together must fit into one batch.
      */
     public void add(Bytes commands, int count, Origin origin) {
-        add(new Chunk(null, null, commands, origin, count, commands.length()));
-    }
-
-    private void add(Chunk chunk) {
-        waiting.add(chunk);
-        waitingBytes += chunk.bytes();
+        waiting.add(new QueuedCommands(commands, count, origin));
     }
 
     /**
@@ -128,6 +163,26 @@ public final class Batcher {
     public boolean propose(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
         readClocks(replica, nowNanos);
+        review(nowNanos);
+        boolean proposed = false;
+        if (waiting.isEmpty() || pacer.hasRoom(nowNanos)) {
+            proposed = proposeAfterGrace(driver, nowNanos);
+        } else if (grace != null) {
+            grace.blocked(nowNanos);
+        }
+        isHeldBack = !waiting.isEmpty() && !pacer.hasRoom(nowNanos);
+        waiting.publish(pacer, replica.chosenUpTo(), nowNanos);
+        return proposed;
+    }
+
+    private void review(long nowNanos) {
+        int applied =
+                downstream == null ? 0 : pacer.onProgress(downstream.progress().get());
+        waiting.review(applied, nowNanos);
+    }
+
+    private boolean proposeAfterGrace(Driver driver, long nowNanos) {
+        Replica replica = driver.replica();
         if (grace == null || !replica.isLeader()) {
             return proposeWaiting(driver, nowNanos);
         }
@@ -145,6 +200,7 @@ public final class Batcher {
      * too large.
      */
     public void blocked(long nowNanos) {
+        review(nowNanos);
         if (grace != null) {
             grace.blocked(nowNanos);
         }
@@ -153,10 +209,8 @@ public final class Batcher {
     private boolean proposeWaiting(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
         boolean proposed = renewSessions(driver);
-        while (!waiting.isEmpty()
-                && replica.openSlots() > 0
-                && (replica.slotsInFlight() < slotsInFlightMax || waitingBytes >= batchBytes)) {
-            Bytes batch = close(nowNanos);
+        while (!waiting.isEmpty() && replica.openSlots() > 0 && pacer.hasRoom(nowNanos) && isDue(replica, nowNanos)) {
+            Bytes batch = close(replica.slotIn(), nowNanos);
             if (batch.length() > 0) {
                 driver.handle(new Input.Propose(new Value.Batch(clock.stamp(), batch)));
                 proposed = true;
@@ -169,6 +223,22 @@ public final class Batcher {
             proposed = renewSessions(driver);
         }
         return proposed;
+    }
+
+    /** Returns whether the waiting commands should be proposed now, instead of waiting for more commands. */
+    private boolean isDue(Replica replica, long nowNanos) {
+        int inFlight = replica.slotsInFlight();
+        if (inFlight < slotsInFlightMax || waiting.bytes() >= batchBytes || waiting.count() >= slotCommandsMax()) {
+            return true;
+        }
+        return isDistant()
+                && slotsInFlightMax >= SLOTS_IN_FLIGHT
+                && inFlight < 2 * DISTANT_SLOTS
+                && nowNanos - pacer.lastProposedNanos() >= pacer.latencyNanos() / DISTANT_SLOTS;
+    }
+
+    private int slotCommandsMax() {
+        return downstream == null ? Integer.MAX_VALUE : pacer.slotCommandsMax();
     }
 
     /** Proposes a separate batch ahead of all waiting commands. The pipeline must have room for another slot. */
@@ -214,36 +284,37 @@ public final class Batcher {
 
     /**
      * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if every queued
-     * command belongs to a call that has already ended.
+     * command was refused or belongs to a call that has already ended.
      */
-    private Bytes close(long nowNanos) {
-        List<Chunk> closing = new ArrayList<>(Math.min(waiting.size(), CHUNKS_EXPECTED_MAX));
+    private Bytes close(long slot, long nowNanos) {
+        List<QueuedCommands> closing = new ArrayList<>(Math.min(waiting.count(), CHUNKS_EXPECTED_MAX));
+        long soonestNanos = pacer.soonestNanos();
+        int countMax = slotCommandsMax();
+        int count = 0;
         int size = 0;
-        for (Chunk next = waiting.peek(); next != null; next = waiting.peek()) {
-            if (!next.isOver()) {
-                if (size > 0 && size + next.bytes() > batchBytes) {
-                    break;
-                }
-                size += next.bytes();
-                closing.add(next);
+        while (count < countMax) {
+            QueuedCommands next = waiting.peek(soonestNanos, nowNanos);
+            if (next == null || (size > 0 && size + next.bytes() > batchBytes)) {
+                break;
             }
-            waiting.remove();
-            waitingBytes -= next.bytes();
+            QueuedCommands chunk = waiting.take(countMax - count);
+            leave(chunk, nowNanos); // at once, because a second copy of the command may be refused next
+            count += chunk.count();
+            size += chunk.bytes();
+            closing.add(chunk);
         }
-        Bytes batch = closing.size() == 1 && closing.get(0).command() == null
+        if (count > 0 && downstream != null) {
+            pacer.onProposed(slot, count, size, nowNanos);
+        }
+        return closing.size() == 1 && closing.get(0).command() == null
                 ? closing.get(0).commands()
                 : joined(closing, size);
-        for (Chunk chunk : closing) {
-            leave(chunk, nowNanos);
-        }
-
-        return batch;
     }
 
-    private static Bytes joined(List<Chunk> closing, int size) {
+    private static Bytes joined(List<QueuedCommands> closing, int size) {
         byte[] bytes = new byte[size];
         int at = 0;
-        for (Chunk chunk : closing) {
+        for (QueuedCommands chunk : closing) {
             Command command = chunk.command();
             if (command != null) {
                 at = Commands.write(command, bytes, at);
@@ -256,7 +327,7 @@ public final class Batcher {
         return Bytes.wrap(bytes);
     }
 
-    private void leave(Chunk chunk, long nowNanos) {
+    private void leave(QueuedCommands chunk, long nowNanos) {
         ProposeCall<?> call = chunk.call();
         if (call != null) {
             call.proposed(nowNanos);
@@ -273,11 +344,7 @@ public final class Batcher {
      * unbounded if they stayed in it.
      */
     public void forgetEnded() {
-        waiting.removeIf(chunk -> {
-            boolean over = chunk.isOver(); // read only once, because the apply thread may end the call concurrently
-            waitingBytes -= over ? chunk.bytes() : 0;
-            return over;
-        });
+        waiting.removeIf(QueuedCommands::isOver, chunk -> {});
     }
 
     /** Drops all commands, because this node is no longer the leader. Local calls are marked for resending. */
@@ -286,29 +353,34 @@ public final class Batcher {
         if (grace != null) {
             grace.leaderChanged();
         }
-        for (Chunk chunk : waiting) {
-            ProposeCall<?> call = chunk.call();
-            if (call != null) {
-                call.markForResend();
-            }
-            drop(chunk);
-        }
-        waiting.clear();
-        waitingBytes = 0;
+        pacer.clear();
+        isHeldBack = false;
+        waiting.clear(this::drop);
     }
 
     /** Drops the remote commands, because this node temporarily cannot accept values. */
     public void shed() {
-        for (Chunk chunk : waiting) {
-            if (chunk.origin() != null) {
-                waitingBytes -= chunk.bytes();
-                drop(chunk);
-            }
-        }
-        waiting.removeIf(chunk -> chunk.origin() != null);
+        waiting.removeIf(chunk -> chunk.origin() != null, this::drop);
     }
 
-    private void drop(Chunk chunk) {
+    private void refuse(QueuedCommands chunk) {
+        ProposeCall<?> call = chunk.call();
+        if (call != null) {
+            localRefuser.accept(call);
+        }
+        Origin origin = chunk.origin();
+        if (origin != null) {
+            QueuedCommands.Run run = Objects.requireNonNull(chunk.run());
+            requestBudget.leave(chunk.count(), chunk.bytes());
+            origin.refused(run.session(), run.firstSequence(), chunk.count(), chunk.bytes());
+        }
+    }
+
+    private void drop(QueuedCommands chunk) {
+        ProposeCall<?> call = chunk.call();
+        if (call != null) {
+            call.markForResend();
+        }
         Origin origin = chunk.origin();
         if (origin != null) {
             requestBudget.leave(chunk.count(), chunk.bytes());
@@ -328,6 +400,21 @@ public final class Batcher {
     /** {@return whether no command waits} */
     public boolean isEmpty() {
         return waiting.isEmpty();
+    }
+
+    /** {@return whether commands wait until earlier slots are applied} */
+    public boolean isHeldBack() {
+        return isHeldBack;
+    }
+
+    /** {@return whether a slot needs a long time to be chosen even without queues} */
+    boolean isDistant() {
+        return pacer.latencyNanos() >= DISTANT_NANOS;
+    }
+
+    /** {@return the state of the queue} Any thread may call this. */
+    public Load load(long nowNanos) {
+        return waiting.load(nowNanos);
     }
 
     /** {@return the result of {@link LogClock#dueInMillis}} */

@@ -76,6 +76,10 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         return false;
     }
 
+    RequestBudget requestBudget() {
+        return requestBudget;
+    }
+
     int bytes() {
         return bytes;
     }

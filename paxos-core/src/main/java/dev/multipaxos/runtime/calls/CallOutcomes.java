@@ -25,6 +25,7 @@ public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients) i
         if (!proposals.ended(command, status, answer)) {
             clients.ended(command, status, answer);
         }
+        clients.flushIfHurried();
     }
 
     @Override
@@ -35,6 +36,11 @@ public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients) i
     @Override
     public void flush() {
         clients.flush();
+    }
+
+    @Override
+    public void hurry() {
+        clients.hurry();
     }
 
     @Override

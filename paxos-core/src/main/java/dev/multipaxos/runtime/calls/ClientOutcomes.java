@@ -50,6 +50,7 @@ public final class ClientOutcomes {
 
     private long slot; // the slot being executed
     private volatile long answeredUpTo;
+    private volatile boolean isHurried;
 
     // Consecutive commands often belong to the same session, so the last lookup is cached.
     private long lastSession;
@@ -136,6 +137,18 @@ public final class ClientOutcomes {
         }
         if (command.kind() == Command.Kind.OPEN) {
             watch(answer.toByteBuffer().getLong(), connection.id);
+        }
+    }
+
+    /** Makes the next call of {@link #flushIfHurried} send the batched results. Any thread may call this. */
+    void hurry() {
+        isHurried = true;
+    }
+
+    void flushIfHurried() {
+        if (isHurried) {
+            isHurried = false;
+            flush();
         }
     }
 

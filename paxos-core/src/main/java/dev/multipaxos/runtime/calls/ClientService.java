@@ -168,7 +168,7 @@ public final class ClientService {
                 asked.task() == ClientMessage.Operate.Task.STATUS && Permission.isMember(client.caller);
         if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
             by.operate(client.id, asked);
-        } else if (requestBudget.enter(1, 0)) {
+        } else if (requestBudget.enterReserved(0)) {
             check.ask(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
                 requestBudget.leave(1, 0);
                 if (refusal == null) {
@@ -190,7 +190,7 @@ public final class ClientService {
     private void onChange(Client client, ChangeRequest changeRequest, int bytes, boolean leading, int leader) {
         if (!leading || client.caller.equals(Caller.ANYBODY)) {
             change(client, changeRequest, null, leading, leader);
-        } else if (requestBudget.enter(1, bytes)) {
+        } else if (requestBudget.enterReserved(bytes)) {
             check.ask(() -> Permission.refusal(client.caller, Action.CHANGE_MEMBERS), (refusal, leads, known) -> {
                 requestBudget.leave(1, bytes);
                 change(client, changeRequest, refusal, leads, known);
@@ -227,8 +227,7 @@ public final class ClientService {
         }
         CommandReader commands = new CommandReader(submit.commands());
         int bytes = submit.commands().length();
-        if ((client.waitingBytes > 0 && client.waitingBytes + bytes > waitingBytesMax)
-                || !requestBudget.enter(commands.count(), bytes)) {
+        if (!enterBudget(client, commands, bytes)) {
             List<Result> results = new ArrayList<>(commands.count());
             while (commands.next()) {
                 results.add(new Result(commands.session(), commands.sequence(), Status.OVERLOADED, Bytes.EMPTY));
@@ -239,28 +238,38 @@ public final class ClientService {
         BatchSplitter.CommandValidator commandValidator =
                 client.caller.equals(Caller.ANYBODY) ? this::problem : new Permitted(client.caller);
         client.waitingBytes += bytes;
-        long id = submit.id();
+        Frame frame = new Frame(client, submit.id(), submit.timeoutMillis());
         int count = commands.count();
         if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode() && !admission.isEnabled()) {
-            enter(client, id, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
+            enter(frame, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
             return;
         }
         check.add(
                 commands,
                 batchBytes,
                 admission.forClient(client.caller.name(), commandValidator),
-                (pieces, leads, known) -> enter(client, id, count, bytes, pieces, leads, known));
+                (pieces, leads, known) -> enter(frame, count, bytes, pieces, leads, known));
+    }
+
+    private boolean enterBudget(Client client, CommandReader commands, int bytes) {
+        if (Forwarder.managesSession(commands)) {
+            return requestBudget.enterReserved(bytes);
+        } else if (client.waitingBytes > 0 && client.waitingBytes + bytes > waitingBytesMax) {
+            requestBudget.countRefused(commands.count());
+            return false;
+        }
+        return requestBudget.enter(commands.count(), bytes);
     }
 
     /** Adds the commands that passed validation to the batcher, and rejects the others. */
-    private void enter(
-            Client client, long id, int count, int bytes, BatchSplitter pieces, boolean leading, int leader) {
+    private void enter(Frame frame, int count, int bytes, BatchSplitter pieces, boolean leading, int leader) {
+        Client client = frame.client;
         boolean taken = leading && diskFull.isEmpty() && clients.get(client.id) == client;
         int kept = taken ? pieces.bytes() : 0;
         requestBudget.leave(taken ? count - pieces.count() : count, bytes - kept);
         client.waitingBytes -= bytes - kept;
         if (!taken) {
-            refuse(client, id, leading ? 0 : leader);
+            refuse(client, frame.id, leading ? 0 : leader);
             return;
         }
         if (!pieces.refused().isEmpty()) {
@@ -274,7 +283,7 @@ public final class ClientService {
         for (long session : pieces.sessions()) {
             apply.runBeforeNext(() -> outcomes.watch(session, client.id));
         }
-        Frame frame = new Frame(client, id, pieces.pieces().size());
+        frame.keptBytes = kept;
         for (BatchSplitter.Piece piece : pieces.pieces()) {
             batcher.add(piece.commands(), piece.count(), frame);
         }
@@ -417,12 +426,28 @@ public final class ClientService {
     private final class Frame implements Batcher.Origin {
         private final Client client;
         private final long id;
-        private int piecesKept;
+        private final int timeoutMillis;
+        private int keptBytes; // reaches 0 only if all accepted commands were dropped
 
-        Frame(Client client, long id, int pieces) {
+        Frame(Client client, long id, int timeoutMillis) {
             this.client = client;
             this.id = id;
-            this.piecesKept = pieces;
+            this.timeoutMillis = timeoutMillis;
+        }
+
+        @Override
+        public long timeoutNanos() {
+            return timeoutMillis * 1_000_000L;
+        }
+
+        @Override
+        public void refused(long session, long firstSequence, int count, int bytes) {
+            client.waitingBytes -= bytes;
+            List<Result> results = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                results.add(new Result(session, firstSequence + i, Status.OVERLOADED, Bytes.EMPTY));
+            }
+            send(client, results);
         }
 
         @Override
@@ -433,10 +458,10 @@ public final class ClientService {
         @Override
         public void dropped(int bytes) {
             client.waitingBytes -= bytes;
-            piecesKept--;
+            keptBytes -= bytes;
             // If the disk is not full, the commands were dropped because the leader changed. The client is then
             // notified of the new leader, and resubmits the commands.
-            if (piecesKept == 0 && !diskFull.isEmpty()) {
+            if (keptBytes == 0 && !diskFull.isEmpty()) {
                 refuse(client, id, 0);
             }
         }

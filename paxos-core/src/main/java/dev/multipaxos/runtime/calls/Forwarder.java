@@ -29,6 +29,9 @@ public final class Forwarder {
      */
     static final String ONLY_A_LEADER = "only the leader may raise the cluster's feature levels";
 
+    /** From this size on, a forward is always confirmed, because sending it again would be expensive. */
+    private static final int CONFIRMED_BYTES = 16 << 10;
+
     private final int node;
     private final int frameBytes;
     private final Outbox outbox;
@@ -86,10 +89,12 @@ public final class Forwarder {
             return;
         }
         long id = ++lastId;
-        boolean left = outbox.send(leader, new ControlMessage.Forward(id, Commands.encode(commands)));
+        boolean left = outbox.send(
+                leader, new ControlMessage.Forward(id, Commands.encode(commands), timeoutMillis(nowNanos)));
         for (ProposeCall<?> call : calls) {
             if (call != null && left) {
                 call.forwarded(id, nowNanos);
+                call.travelsIn(bytes);
             } else if (call != null) {
                 call.notForwarded(nowNanos);
             }
@@ -97,6 +102,22 @@ public final class Forwarder {
         commands.clear();
         calls.clear();
         bytes = 0;
+    }
+
+    /** Returns the longest time that a call of the current frame has left, or 0 if the frame has no calls. */
+    private int timeoutMillis(long nowNanos) {
+        long millis = 0;
+        for (ProposeCall<?> call : calls) {
+            if (call != null) {
+                millis = Math.max(millis, Math.max(0, call.deadlineNanos() - nowNanos) / 1_000_000 + 1);
+            }
+        }
+        return (int) Math.min(Integer.MAX_VALUE, millis);
+    }
+
+    /** {@return the link on which commands are forwarded to a leader} */
+    public LeaderLink link(int leader) {
+        return LeaderLink.to(leader, outbox.links());
     }
 
     // ---- at the leader
@@ -119,20 +140,30 @@ public final class Forwarder {
         }
         int count = commands.count();
         int size = forward.commands().length();
-        if (!requestBudget.enter(count, size)) {
+        if (!(managesSession(commands)
+                ? requestBudget.enterReserved(size)
+                : requestBudget.enterRepeatable(count, size))) {
             outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), true, leader));
             return;
         }
         long id = forward.id();
+        int timeoutMillis = forward.timeoutMillis();
         CommandCheck.Receiver receiver = (pieces, leads, known) -> {
             requestBudget.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
-            enter(from, id, pieces, leads, known);
+            enter(from, id, timeoutMillis, pieces, leads, known);
         };
         if (execution.hasFastDecode() && !admission.isEnabled()) {
             receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
         } else {
             check.add(commands, frameBytes, admission.forMember(from, this::problem), receiver);
         }
+    }
+
+    /** {@return whether a frame only opens, renews or closes a session} The reader stays before the first command. */
+    static boolean managesSession(CommandReader commands) {
+        boolean manages = commands.count() == 1 && commands.next() && commands.kind() != Command.Kind.APPLY;
+        commands.rewind();
+        return manages;
     }
 
     /**
@@ -150,7 +181,7 @@ public final class Forwarder {
         };
     }
 
-    private void enter(int from, long id, BatchSplitter pieces, boolean leading, int leader) {
+    private void enter(int from, long id, int timeoutMillis, BatchSplitter pieces, boolean leading, int leader) {
         if (leading) {
             for (BatchSplitter.Refused refused : pieces.refused()) {
                 outbox.send(
@@ -165,8 +196,12 @@ public final class Forwarder {
             outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
             return;
         }
-        Batcher.Origin origin = new Origin(
-                from, id, pieces.pieces().size() == 1 && pieces.refused().isEmpty());
+        int size = pieces.bytes();
+        Batcher.Origin origin =
+                new Origin(from, id, timeoutMillis, pieces.refused().isEmpty() ? size : Long.MAX_VALUE);
+        if (size >= CONFIRMED_BYTES || batcher.isDistant()) {
+            origin.delayed();
+        }
         for (BatchSplitter.Piece piece : pieces.pieces()) {
             batcher.add(piece.commands(), piece.count(), origin);
         }
@@ -179,12 +214,38 @@ public final class Forwarder {
     private final class Origin implements Batcher.Origin {
         private final int from;
         private final long id;
-        private final boolean whole;
+        private final int timeoutMillis; // 0 if the member does not understand receipts
+        private long keptBytes; // reaches 0 only if the entire frame was dropped
+        private boolean isConfirmed;
 
-        Origin(int from, long id, boolean whole) {
+        Origin(int from, long id, int timeoutMillis, long keptBytes) {
             this.from = from;
             this.id = id;
-            this.whole = whole;
+            this.timeoutMillis = timeoutMillis;
+            this.keptBytes = keptBytes;
+        }
+
+        @Override
+        public long timeoutNanos() {
+            return timeoutMillis * 1_000_000L;
+        }
+
+        @Override
+        public void delayed() {
+            if (!isConfirmed && timeoutMillis != 0) {
+                isConfirmed = true;
+                outbox.send(from, new ControlMessage.ForwardReceipt(id, 0, 0));
+            }
+        }
+
+        @Override
+        public void refused(long session, long firstSequence, int count, int refusedBytes) {
+            if (timeoutMillis == 0) {
+                drop(refusedBytes, true);
+            } else {
+                isConfirmed = true;
+                outbox.send(from, new ControlMessage.ForwardReceipt(id, firstSequence, firstSequence + count - 1));
+            }
         }
 
         @Override
@@ -192,8 +253,13 @@ public final class Forwarder {
 
         @Override
         public void dropped(int droppedBytes) {
-            if (whole) {
-                outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));
+            drop(droppedBytes, false);
+        }
+
+        private void drop(int droppedBytes, boolean isOverloaded) {
+            keptBytes -= droppedBytes;
+            if (keptBytes == 0) {
+                outbox.send(from, new ControlMessage.ForwardRefused(id, isOverloaded, 0));
             }
         }
     }

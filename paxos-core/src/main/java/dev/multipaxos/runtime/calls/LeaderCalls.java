@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderCalls {
 
-    /** How long a request waits for its response before it is sent again. */
+    /** How long a request waits for its response before it may be sent again. */
     static final long RETRY_NANOS = 1_000_000_000;
 
     /** The minimum pause before a refused request is sent to the same leader again. */
@@ -165,10 +165,16 @@ public final class LeaderCalls {
     /** Repeats the requests that are due. Called every few ticks. */
     public void retry(long nowNanos) {
         pending.forEach((id, call) -> {
-            if (call.retryNanos - nowNanos <= 0) {
+            if (call.retryNanos - nowNanos <= 0 && (call.target == 0 || call.target == self || isLost(call, nowNanos))) {
                 send(id, call);
             }
         });
+    }
+
+    private boolean isLost(LeaderCall<?> call, long nowNanos) {
+        LeaderLink link = peers.link(call.target);
+        return nowNanos - call.retryNanos >= link.delayNanos()
+                && link.isLost(call.retryNanos - RETRY_NANOS, call.request().length());
     }
 
     /** Fails the calls that are past their deadline, and forgets those that have ended. Called every few ticks. */

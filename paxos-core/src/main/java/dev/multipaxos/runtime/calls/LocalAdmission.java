@@ -30,6 +30,7 @@ public final class LocalAdmission {
         this.batcher = batcher;
         this.proposals = proposals;
         this.queuedBytesMax = queuedBytesMax;
+        batcher.refuseLocalCallsBy(proposals::onOverloaded);
     }
 
     /**

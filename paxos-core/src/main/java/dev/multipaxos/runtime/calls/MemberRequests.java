@@ -33,6 +33,11 @@ public final class MemberRequests {
 
         /** Sends a message, and returns false if it was dropped immediately. */
         boolean send(int to, ControlMessage message);
+
+        /** {@return the link to a member that leads} */
+        default LeaderLink link(int leader) {
+            return LeaderLink.UNMEASURED;
+        }
     }
 
     /**

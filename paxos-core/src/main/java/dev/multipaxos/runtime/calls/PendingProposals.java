@@ -9,6 +9,8 @@ import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,9 @@ public final class PendingProposals {
      */
     private static final int RETRY_FACTOR_MAX = 32;
 
+    /** The pause before a refused command is sent again, if an earlier copy of it may still be executed. */
+    private static final long REFUSED_PAUSE_NANOS = 50_000_000;
+
     private final LongSupplier nonces;
     private final long retryNanos;
     private final long keepAliveNanos;
@@ -53,6 +58,11 @@ public final class PendingProposals {
     private int openings; // the number of OPEN commands sent to the current leader
     private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
     private final long begun;
+    private final CallerOverload overload;
+    // The ids of the pending forwards that the leader has confirmed. Their commands are slow, not lost.
+    private Set<Long> received = Set.of();
+    private long turnNanos; // when calls were last submitted
+    private long linkDelayNanos; // as of the last retry
     // The fencing token that identifies this node's current term as leader; 0 if it does not lead.
     private long term;
     // A command is deferred (not executed) if it reaches the log before the previous command of its session. This is
@@ -83,6 +93,8 @@ public final class PendingProposals {
         this.retryNanos = retryNanos;
         this.keepAliveNanos = rules.timeoutMillis() * 1_000_000 / 3;
         this.begun = nowNanos;
+        this.turnNanos = nowNanos;
+        this.overload = new CallerOverload(nowNanos);
     }
 
     /** Lets an idle session expire from now on. The next call then opens a new session. */
@@ -121,6 +133,7 @@ public final class PendingProposals {
             call.withdraw(ProposeCall.TERM_ENDED);
             return;
         }
+        call.added(turnNanos);
         unnumbered.add(call);
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
     }
@@ -130,6 +143,7 @@ public final class PendingProposals {
      * iteration.
      */
     public void submit(Target target, long nowNanos) {
+        turnNanos = nowNanos;
         session.raiseFloor();
         if (lapses && session.floor() == session.next() && session.isSilent(nowNanos, keepAliveNanos)) {
             onLost(session.id());
@@ -139,6 +153,9 @@ public final class PendingProposals {
         }
         resendDeferred();
         number();
+        if (!unnumbered.isEmpty() && session.isOpen()) {
+            shortenStandingQueue(nowNanos);
+        }
         if (!target.exists()) {
             return;
         }
@@ -182,6 +199,38 @@ public final class PendingProposals {
                 unsent.add(call);
             }
         }
+    }
+
+    private void shortenStandingQueue(long nowNanos) {
+        if (!overload.isStanding(
+                session.floor(), unnumbered.getFirst().requestBudget().refusals(), nowNanos)) {
+            return;
+        }
+        while (!unnumbered.isEmpty()
+                && nowNanos - unnumbered.getFirst().addedNanos() > CallerOverload.WAIT_NANOS_MAX) {
+            ProposeCall<?> call = unnumbered.remove();
+            call.requestBudget().countShed(1);
+            call.fail(overloaded());
+            overload.onRefused(nowNanos);
+        }
+    }
+
+    /**
+     * Handles the leader's refusal of one copy of a command. The call fails only if no other copy may be in the log.
+     */
+    void onOverloaded(ProposeCall<?> call) {
+        overload.onRefused(turnNanos);
+        if (call.submissions() > 0) {
+            call.holdUntil(turnNanos + REFUSED_PAUSE_NANOS);
+            unsent.add(call);
+        } else if (session.take(call)) {
+            call.fail(overloaded());
+        }
+    }
+
+    private static PaxosException overloaded() {
+        return new PaxosException.Overloaded("more commands arrive than the cluster can serve before their deadlines;"
+                + " the command was not executed, try again later or send fewer commands");
     }
 
     /**
@@ -253,6 +302,7 @@ public final class PendingProposals {
      */
     public void leaderChanged() {
         unsent.clear();
+        received = Set.of();
         openings = 0;
         session.forEach(this::sendAgain);
     }
@@ -271,21 +321,70 @@ public final class PendingProposals {
         });
     }
 
-    /**
-     * Resends the commands that a remote leader has not handled in time. The timeout doubles each time, because the
-     * command may still be in the leader's queue, and duplicates would make that queue longer. Called periodically,
-     * unless this node leads.
-     */
-    public void retry(long nowNanos) {
+    /** Resends the commands that may have been lost with the previous connection to the leader. */
+    public void onConnected() {
+        openings = 0;
         session.forEach(call -> {
-            if (call.isInFlight() && nowNanos - call.sentNanos() > timeoutNanos(call.submissions())) {
+            if (call.isInFlight() && !received.contains(call.forward())) {
                 sendAgain(call);
             }
         });
     }
 
+    /** Like {@link #retry(long, LeaderLink)}, without measurements of the link. */
+    public void retry(long nowNanos) {
+        retry(nowNanos, LeaderLink.UNMEASURED);
+    }
+
+    /**
+     * Resends the commands that a remote leader has not handled in time, and that can no longer be in transit. The
+     * timeout doubles each time. A command that the leader has confirmed gets the longest timeout, which only covers a
+     * refusal that was lost. Called periodically, unless this node leads.
+     */
+    public void retry(long nowNanos, LeaderLink link) {
+        linkDelayNanos = link.delayNanos();
+        Set<Long> confirmed = received;
+        received = Set.of();
+        session.forEach(call -> {
+            if (!call.isInFlight()) {
+                return;
+            }
+            boolean isConfirmed = !confirmed.isEmpty() && confirmed.contains(call.forward());
+            long timeoutNanos = isConfirmed ? RETRY_FACTOR_MAX * retryNanos : timeoutNanos(call.submissions());
+            if (nowNanos - call.sentNanos() > timeoutNanos
+                    && (call.forward() == 0 || link.isLost(call.sentNanos(), call.forwardBytes()))) {
+                sendAgain(call);
+            } else if (isConfirmed) {
+                confirm(call.forward());
+            }
+        });
+    }
+
     private long timeoutNanos(int submissions) {
-        return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, submissions - 1);
+        return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, submissions - 1) + linkDelayNanos;
+    }
+
+    private void confirm(long forward) {
+        if (received.isEmpty()) {
+            received = new HashSet<>();
+        }
+        received.add(forward);
+    }
+
+    /** Handles the leader's confirmation of a forward, and its refusal of some of the forward's commands. */
+    public void onReceipt(ControlMessage.ForwardReceipt receipt) {
+        if (receipt.id() == 0) {
+            return; // no forward has this id, which stands for a command that was not forwarded
+        }
+        confirm(receipt.id());
+        long last = Math.min(receipt.lastRefused(), session.next() - 1);
+        for (long sequence = Math.max(receipt.firstRefused(), session.floor()); sequence <= last; sequence++) {
+            ProposeCall<?> call = session.find(sequence);
+            if (call != null && call.isInFlight() && call.forward() == receipt.id()) {
+                call.copyRefused();
+                onOverloaded(call);
+            }
+        }
     }
 
     /**

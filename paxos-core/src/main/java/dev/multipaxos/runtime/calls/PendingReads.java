@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -55,6 +56,7 @@ public final class PendingReads {
     private final Map<Long, ReadIndexRound> inFlight = new LinkedHashMap<>(); // by token
     private final List<ReadTask> ready = new ArrayList<>(); // passed to the apply thread; kept to enforce deadlines
     private long lastToken;
+    private int askedLeader; // the leader to which the last request was sent
     private boolean pausing;
     private long pausedNanos;
 
@@ -153,6 +155,7 @@ public final class PendingReads {
         if (leading) {
             driver.handle(new Input.Read(token));
         } else {
+            askedLeader = leader;
             outbox.send(leader, new ControlMessage.ReadIndex(token));
         }
     }
@@ -261,30 +264,34 @@ public final class PendingReads {
         pausedNanos = nowNanos;
     }
 
-    /** Requeues the requests that the previous leader has not responded to. */
+    /** Requeues the requests that the leader has not responded to, when the leader or its connection is new. */
     public void leaderChanged() {
         pausing = false;
-        askAgain(Long.MIN_VALUE);
+        askAgain(askedNanos -> true);
     }
 
-    private void askAgain(long olderThanNanos) {
+    private void askAgain(LongPredicate isLost) {
         for (Iterator<ReadIndexRound> each = inFlight.values().iterator(); each.hasNext(); ) {
             ReadIndexRound readIndexRound = each.next();
-            if (readIndexRound.source() == ReadIndexSource.LEADER
-                    && (olderThanNanos == Long.MIN_VALUE || readIndexRound.askedNanos() - olderThanNanos < 0)) {
+            if (readIndexRound.source() == ReadIndexSource.LEADER && isLost.test(readIndexRound.askedNanos())) {
                 each.remove();
                 waiting.addAll(readIndexRound.reads());
             }
         }
     }
 
-    /** Retries requests that have timed out, and expires reads that are past their deadline. Called every few ticks. */
+    /** Retries requests that were lost, and expires reads that are past their deadline. Called every few ticks. */
     public void sweep(long nowNanos) {
-        askAgain(nowNanos - retryNanos);
+        askAgain(askedNanos -> nowNanos - askedNanos > retryNanos && isLost(askedNanos, nowNanos));
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()
                 .forEach(readIndexRound -> readIndexRound.reads().removeIf(read -> over(read, nowNanos, false)));
         ready.removeIf(read -> over(read, nowNanos, true));
+    }
+
+    private boolean isLost(long askedNanos, long nowNanos) {
+        LeaderLink link = LeaderLink.to(askedLeader, outbox.links());
+        return nowNanos - askedNanos > retryNanos + link.delayNanos() && link.isLost(askedNanos, 0);
     }
 
     private boolean over(ReadTask read, long nowNanos, boolean isReady) {

@@ -57,6 +57,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
      */
     private long forward;
 
+    private int forwardBytes; // the size of that message
+    private long addedNanos; // when the call began to wait for its sequence number
     private long sentNanos; // when the command was last sent
     /** Whether the command is held back until {@link #notBeforeNanos}. */
     private boolean held;
@@ -126,6 +128,14 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
 
     // ---- progress of the command, reported by the event loop
 
+    void added(long nowNanos) {
+        addedNanos = nowNanos;
+    }
+
+    long addedNanos() {
+        return addedNanos;
+    }
+
     /**
      * Assigns the command's sequence number. This number ensures that the command is executed only once, however often
      * it is sent.
@@ -155,6 +165,15 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         sentNanos = nowNanos;
     }
 
+    /** Records the size of the message in which the command is forwarded. */
+    void travelsIn(int messageBytes) {
+        forwardBytes = messageBytes;
+    }
+
+    int forwardBytes() {
+        return forwardBytes;
+    }
+
     /**
      * Records that forwarding failed. The command is resent as if it had been lost in transit.
      *
@@ -178,8 +197,13 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
      * {@code againNanos}.
      */
     void forwardRefused(long againNanos) {
-        markForResend();
         submissions--;
+        holdUntil(againNanos);
+    }
+
+    /** Marks the command for resending no earlier than {@code againNanos}. */
+    void holdUntil(long againNanos) {
+        markForResend();
         held = true;
         notBeforeNanos = againNanos;
     }

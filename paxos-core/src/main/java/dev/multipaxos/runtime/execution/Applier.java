@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -40,10 +41,10 @@ public final class Applier implements Job {
     }
 
     /** A chosen slot. */
-    private record Execute(long slot, Value value) implements Task {
+    private record Execute(long slot, Value value, long queuedNanos) implements Task {
         @Override
         public void run(Applier apply) {
-            apply.onExecute(slot, value);
+            apply.onExecute(slot, value, queuedNanos);
         }
     }
 
@@ -175,6 +176,9 @@ public final class Applier implements Job {
     /** The maximum number of slots that are executed before progress is published. */
     private static final int PUBLISH_SLOTS = 64;
 
+    /** After this time, results are sent and progress is published at the end of the next slot. */
+    private static final long PUBLISH_NANOS = 5_000_000;
+
     /**
      * When a task runs, this placeholder replaces it in the list, so that the task's value can be garbage collected.
      */
@@ -190,6 +194,7 @@ public final class Applier implements Job {
     private final CompletionSink completionSink;
     private final Mailbox<? extends ExecutionEvents> mailbox;
     private final Meters meters;
+    private final LongSupplier nanoTime;
 
     private final BatchQueue<Task> tasks = new BatchQueue<>();
     private volatile boolean stopping;
@@ -201,13 +206,28 @@ public final class Applier implements Job {
     private volatile long keptUpTo; // on a witness, the last slot of the newest snapshot
 
     private volatile long executed; // written only by the apply thread
+    private volatile ApplyProgress progress = ApplyProgress.NONE; // written only by the apply thread
+    private long queuedUpTo; // the last slot that was queued; owned by the loop
+    private long sweptSlot = -1; // the last executed slot at the last sweep that found work; owned by the loop
 
     // The following fields are owned by the apply thread.
     private @Nullable List<Task> leftOver; // tasks that were taken from the queue, but not run yet
     private long installed; // the last slot of the snapshot most recently restored in this run
     private final PriorityQueue<Read> waiting = new PriorityQueue<>(Comparator.comparingLong(Read::slot));
     private int waitingMax = WAITING_MIN;
+    private long flushedNanos; // when the results were last sent, or the thread last began to work
     private StateMachine.@Nullable Context at; // the cached context for reads; valid until another slot is executed
+
+    /** Creates an applier that measures no time. */
+    public Applier(
+            SlotExecution execution,
+            SnapshotRestorer snapshots,
+            long executed,
+            CompletionSink completionSink,
+            Mailbox<? extends ExecutionEvents> mailbox,
+            Meters meters) {
+        this(execution, snapshots, executed, completionSink, mailbox, meters, () -> 0);
+    }
 
     /**
      * Creates the applier.
@@ -224,7 +244,9 @@ public final class Applier implements Job {
             long executed,
             CompletionSink completionSink,
             Mailbox<? extends ExecutionEvents> mailbox,
-            Meters meters) {
+            Meters meters,
+            LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.execution = execution;
         this.snapshots = snapshots;
         this.completionSink = completionSink;
@@ -238,7 +260,8 @@ public final class Applier implements Job {
 
     public void execute(long slot, Value value) {
         backlogBytes.addAndGet(value.bytes() + SLOT_OVERHEAD_BYTES);
-        tasks.add(new Execute(slot, value));
+        queuedUpTo = slot;
+        tasks.add(new Execute(slot, value, nanoTime.getAsLong()));
     }
 
     /**
@@ -285,11 +308,16 @@ public final class Applier implements Job {
     }
 
     /**
-     * Ensures that the next handoff to the apply thread includes the tasks from {@link #runBeforeNext}. Called
-     * periodically.
+     * Ensures that the next handoff to the apply thread includes the tasks from {@link #runBeforeNext}. Also makes a
+     * slot that has been running since the last call send its finished results. Called periodically.
      */
     public void flushLazyTasks() {
         tasks.markUrgent();
+        long finished = executed;
+        if (finished < queuedUpTo && finished == sweptSlot) {
+            completionSink.hurry();
+        }
+        sweptSlot = finished < queuedUpTo ? finished : -1;
     }
 
     /**
@@ -366,6 +394,11 @@ public final class Applier implements Job {
         return backlogBytes.get();
     }
 
+    /** {@return the last finished slot and its times} Any thread may call this. */
+    public ApplyProgress progress() {
+        return progress;
+    }
+
     /** {@return the last executed slot that was published} Any thread may call this. */
     public long executedUpTo() {
         return executedUpTo;
@@ -434,6 +467,7 @@ public final class Applier implements Job {
             tasks.poll(taken);
         }
         int count = Math.min(most, taken.size());
+        flushedNanos = nanoTime.getAsLong();
         leftOver = count == taken.size() ? null : taken.subList(count, taken.size());
         for (int i = 0; i < count && !stopping; i++) {
             taken.set(i, DONE).run(this);
@@ -453,7 +487,7 @@ public final class Applier implements Job {
         }
     }
 
-    private void onExecute(long slot, Value value) {
+    private void onExecute(long slot, Value value, long queuedNanos) {
         backlogBytes.addAndGet(-(value.bytes() + SLOT_OVERHEAD_BYTES));
         if (slot <= installed) {
             return; // a restored snapshot covers this slot; the loop queued the slot before it learned of the snapshot
@@ -462,12 +496,16 @@ public final class Applier implements Job {
             throw new IllegalStateException("slot " + slot + " is out of order: the last executed slot is " + executed);
         }
         Meters.Begun begun = meters.apply();
+        long begunNanos = nanoTime.getAsLong();
         completionSink.executes(slot);
         execution.execute(slot, value, completionSink);
         meters.applied(begun, slot, value);
+        long nowNanos = nanoTime.getAsLong();
+        progress = progress.after(slot, queuedNanos, begunNanos, nowNanos);
         executed = slot;
         runWaiting();
-        if (executed % PUBLISH_SLOTS == 0) {
+        if (executed % PUBLISH_SLOTS == 0 || nowNanos - flushedNanos >= PUBLISH_NANOS) {
+            flushedNanos = nowNanos;
             completionSink.flush();
             publish();
         }
@@ -553,6 +591,8 @@ public final class Applier implements Job {
         }
         LOG.info("restored a snapshot of slot {}, {} bytes; was at slot {}", id.slot(), id.bytes(), executed);
         completionSink.skipped(); // before any command after the snapshot is executed
+        long nowNanos = nanoTime.getAsLong();
+        progress = new ApplyProgress(id.slot(), nowNanos, nowNanos, progress.busyNanos(), progress.workNanos());
         executed = id.slot();
         installed = executed;
         keptUpTo = executed;

@@ -15,6 +15,9 @@ public interface CompletionSink extends ResultSink {
     /** Sends the batched results, because no more are expected for now. */
     void flush();
 
+    /** Requests a {@link #flush} after the next result, because the slot takes long. Any thread may call this. */
+    default void hurry() {}
+
     /** {@return the last slot for which a result was delivered to a caller} Any thread may call this. */
     long answeredUpTo();
 }

@@ -41,6 +41,12 @@ final class ProposalWindow {
 
     private static final int GROWTH_MAX = 128;
 
+    /**
+     * However busy the loop is, the window lets {@link #PLACES} slots begin in this time. A slot that waits for a
+     * distant host costs no work meanwhile, so a long round trip must not lower the rate of slots.
+     */
+    private static final long PACE_NANOS = 10_000_000;
+
     private final Queue<Group> waiting = new ConcurrentLinkedQueue<>();
     private final ArrayDeque<Announcement> announcements = new ArrayDeque<>(); // Ordered by time.
     private final Runnable wakeLoop;
@@ -93,13 +99,14 @@ final class ProposalWindow {
             current = 0;
         }
         int admitted = 0;
+        int limit = Math.max(places, placesFor(PACE_NANOS));
         hasRoom = true; // Set before polling, so that a concurrent request wakes the loop.
         for (Group next;
-                current + previous < places && admitted < PLACES && (next = waiting.poll()) != null;
+                current + previous < limit && admitted < PLACES && (next = waiting.poll()) != null;
                 admitted++) {
             next.admit();
         }
-        hasRoom = current + previous < places;
+        hasRoom = current + previous < limit;
         if (waiting.isEmpty()) {
             isSaturated &= nowNanos - saturatedNanos < announceNanos;
         } else if (hasRoom) {
@@ -140,11 +147,15 @@ final class ProposalWindow {
         busyNanos += nanos;
     }
 
+    /** Returns the size at which {@link #PLACES} slots can begin in the given time. */
+    private int placesFor(long nanos) {
+        long multiple = fastestNanos == Long.MAX_VALUE ? 1 : fastestNanos / nanos;
+        return PLACES * (int) Math.max(1, Math.min(GROWTH_MAX, multiple));
+    }
+
     private void resize(double busyShare) {
-        long multiple = fastestNanos == Long.MAX_VALUE ? 1 : fastestNanos / QUICK_NANOS;
-        int most = PLACES * (int) Math.max(1, Math.min(GROWTH_MAX, multiple));
         if (busyShare < IDLE_SHARE && !waiting.isEmpty()) {
-            places = Math.min(most, 2 * places);
+            places = Math.min(placesFor(QUICK_NANOS), 2 * Math.max(places, placesFor(PACE_NANOS)));
         } else if (busyShare > 2 * IDLE_SHARE) {
             places = Math.max(PLACES, places / 2);
         }

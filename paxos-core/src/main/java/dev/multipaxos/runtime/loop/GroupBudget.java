@@ -14,12 +14,12 @@ public final class GroupBudget extends RequestBudget {
     }
 
     @Override
-    public synchronized boolean enter(int calls, long size) {
+    synchronized boolean acquire(int calls, long size, boolean usesReserve) {
         if (closed) {
             return true; // the call will fail because the group has stopped
-        } else if (!super.enter(calls, size)) {
+        } else if (!super.acquire(calls, size, usesReserve)) {
             return false;
-        } else if (!whole.enter(calls, size)) {
+        } else if (!whole.acquire(calls, size, usesReserve)) {
             super.leave(calls, size);
             return false;
         }
@@ -32,6 +32,12 @@ public final class GroupBudget extends RequestBudget {
             super.leave(calls, size);
             whole.leave(calls, size);
         }
+    }
+
+    @Override
+    public void countShed(int calls) {
+        super.countShed(calls);
+        whole.countShed(calls);
     }
 
     /** Gives back to the host's budget all capacity that the stopped group was still using. */

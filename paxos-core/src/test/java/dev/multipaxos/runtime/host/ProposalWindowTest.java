@@ -47,12 +47,21 @@ class ProposalWindowTest {
     @Test
     void slowly_chosen_slots_enlarge_the_window_only_if_the_event_loop_is_idle() {
         request(100 * PLACES);
-        window.onChosen(T / 4);
+        window.onChosen(15_000_000);
 
         assertThat(admittedInPeriod(1, T / 4)).isEqualTo(PLACES);
         assertThat(admittedInPeriod(2, 0)).isEqualTo(2 * PLACES);
         assertThat(admittedInPeriod(3, 0)).isEqualTo(4 * PLACES);
         assertThat(admittedInPeriod(4, T / 4)).isEqualTo(2 * PLACES);
+    }
+
+    @Test
+    void a_long_round_trip_enlarges_the_window_even_if_the_event_loop_is_busy() {
+        request(100 * PLACES);
+        window.onChosen(80_000_000);
+
+        assertThat(admittedInPeriod(1, T / 4)).isEqualTo(8 * PLACES);
+        assertThat(admittedInPeriod(2, T / 4)).isEqualTo(8 * PLACES);
     }
 
     private int admittedInPeriod(int period, long busyNanos) {

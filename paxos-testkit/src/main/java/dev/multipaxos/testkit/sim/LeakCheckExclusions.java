@@ -79,6 +79,13 @@ final class LeakCheckExclusions {
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
             runtime.peer.SentSlots *
+            # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
+            runtime.calls.CallerOverload budgetRefusals floor
+            runtime.calls.CommandQueue budgetRefusals
+            runtime.calls.LogPacer bytesMax commandsMax history
+            runtime.calls.PendingReads askedLeader
+            runtime.execution.ApplyProgress slot
+            runtime.loop.RequestBudget refusals rejected
             # failures since the last success
             runtime.calls.PendingProposals openings
             runtime.snapshot.Repair failures pause

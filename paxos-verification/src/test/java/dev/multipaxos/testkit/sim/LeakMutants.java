@@ -85,11 +85,11 @@ final class LeakMutants {
                                     waiting\
                         """),
                 runtime(
-                        "calls/Batcher",
+                        "calls/CommandQueue",
                         "WAITING_BYTES_CREEP",
                         "when queued commands move into a batch, the count of queued bytes stays one byte too high",
-                        "waitingBytes -= next.bytes();",
-                        "waitingBytes -= next.bytes() - 1;"),
+                        "bytes -= entry.bytes();",
+                        "bytes -= entry.bytes() - 1;"),
                 runtime(
                         "calls/ForwardedProposals",
                         "FORWARDED_BYTES_CREEP",

@@ -214,8 +214,8 @@ final class RuntimeMutants {
                         "DROPPED_AND_PROPOSED",
                         "a leader steps down and reports its queued commands as dropped, but proposes them when it"
                                 + " leads again",
-                        "        waiting.clear();\n        waitingBytes = 0;",
-                        ""),
+                        "waiting.clear(this::drop);",
+                        "waiting.removeIf(chunk -> { drop(chunk); return false; }, chunk -> {});"),
                 runtime(
                         "calls/ClientService",
                         "OVERLOADED_AND_PROPOSED",
