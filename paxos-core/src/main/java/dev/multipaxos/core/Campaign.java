@@ -125,6 +125,7 @@ final class Campaign {
         election.onAnswer();
         if (election.phase() == Election.Phase.FOLLOWING && acceptor.promised().node() == node) {
             election.follow(); // Give the candidate time to finish.
+            election.support(node);
         }
     }
 
@@ -183,6 +184,7 @@ final class Campaign {
                 && !learner.isRebuilding()
                 && members.decides(learner.chosenUpTo() + 1)
                 && !lease.bars(self)
+                && !election.supportsOther()
                 && (learner.chosenUpTo() >= catchUp.known() || election.isDoneFetching())) {
             election.prepare(acceptor.promised());
             proposer.prepare(election.nextBallot(acceptor.promised()), election.released(), effects);

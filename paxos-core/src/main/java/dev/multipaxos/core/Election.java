@@ -42,6 +42,8 @@ final class Election {
      * @param ownRound the ballot round of the last election that this node started
      * @param released the ballot of the leader that transferred leadership to this node, or {@link Ballot#ZERO} if this
      *     campaign is not a transfer
+     * @param candidate the candidate that this node last supported, possibly itself; 0 once a leader is known
+     * @param supportTicks the ticks for which this node supports no other candidate
      */
     record State(
             Phase phase,
@@ -59,7 +61,9 @@ final class Election {
             boolean mayLead,
             long recentElectionTicks,
             long ownRound,
-            Ballot released)
+            Ballot released,
+            int candidate,
+            int supportTicks)
             implements ReplicaState.Part {}
 
     /**
@@ -94,6 +98,8 @@ final class Election {
     private long recentElectionTicks; // Each election increases this value, and each tick decreases it.
     private long ownRound;
     private Ballot released = Ballot.ZERO;
+    private int candidate;
+    private int supportTicks;
 
     Election(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
@@ -201,7 +207,27 @@ final class Election {
         }
         leaderTimeoutTicks = electionTicks();
         attempt = 0;
+        candidate = 0;
+        supportTicks = 0;
         follow();
+    }
+
+    /**
+     * Gives a candidate, which may be this node, time to win. Otherwise two members that time out together would both
+     * win the pre-vote, and the second would depose the first. The time is shorter than T, so a candidate that cannot
+     * win delays the others only briefly.
+     */
+    void support(int node) {
+        int ticks = parameters.electionTicks() - 2 * parameters.heartbeatTicks();
+        if (ticks > 0) {
+            candidate = node;
+            supportTicks = Math.min(ticks + members.responseTicks(), linkTicks() - 1);
+        }
+    }
+
+    /** Returns whether this node must not campaign yet, because it supports another candidate. */
+    boolean supportsOther() {
+        return supportTicks > 0 && candidate != self;
     }
 
     /** Treats the leader as having stopped sending, even if its last message was recent. */
@@ -230,6 +256,7 @@ final class Election {
      * every member had granted the pre-vote.
      */
     void takeOver(Ballot ballot, Ballot givenUp) {
+        support(self);
         preVote(ballot);
         granted = -1L;
         released = givenUp;
@@ -241,6 +268,9 @@ final class Election {
 
     /** Starts a pre-vote, which makes no promise and writes no record. */
     void preVote(Ballot ballot) {
+        if (candidate != self && !supportsOther()) {
+            support(self);
+        }
         phase = Phase.PRE_VOTING;
         attempt++;
         preVoted = ballot;
@@ -264,6 +294,7 @@ final class Election {
         }
         ownRound = nextBallot(promised).round();
         phase = Phase.PREPARING;
+        support(self);
         preVoted = Ballot.ZERO;
         granted = 0;
         fetching = 0;
@@ -292,6 +323,8 @@ final class Election {
         // Forget the previous leader, so that this node knows no leader when it later steps down.
         leaderTimeoutTicks = 0;
         attempt = 0;
+        candidate = 0;
+        supportTicks = 0;
         // Add this node to the set, and keep the members that are already in it because they have sent promises.
         heard |= members.bit(self);
         countdown = electionTicks();
@@ -300,12 +333,21 @@ final class Election {
     }
 
     /**
-     * Grants the pre-vote if three conditions hold: this node has not heard from a leader recently, it would promise
-     * the ballot, and it has not granted a lease that forbids supporting the candidate.
+     * Grants the pre-vote if four conditions hold: this node has not heard from a leader recently, it would promise the
+     * ballot, it has not granted a lease that forbids supporting the candidate, and it supports no other candidate. Of
+     * two nodes that request pre-votes from each other, the one with the lower ballot gives way.
      */
     PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
-        boolean grants =
-                phase != Phase.LEADING && leaderTimeoutTicks == 0 && !barred && promised.isBelow(message.ballot());
+        int asker = message.ballot().node();
+        boolean givesWay = candidate == self && phase == Phase.PRE_VOTING && preVoted.isBelow(message.ballot());
+        boolean grants = phase != Phase.LEADING
+                && leaderTimeoutTicks == 0
+                && !barred
+                && promised.isBelow(message.ballot())
+                && (supportTicks == 0 || candidate == asker || givesWay);
+        if (grants && candidate != asker) {
+            support(asker);
+        }
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
     }
 
@@ -352,6 +394,7 @@ final class Election {
 
     void onTick() {
         leaderTimeoutTicks = Math.max(0, leaderTimeoutTicks - 1);
+        supportTicks = Math.max(0, supportTicks - 1);
         fetching = Math.max(0, fetching - 1);
         countdown = Math.max(0, countdown - 1);
         heartbeat = Math.max(0, heartbeat - 1);
@@ -418,7 +461,9 @@ final class Election {
                 mayLead,
                 recentElectionTicks,
                 ownRound,
-                released);
+                released,
+                candidate,
+                supportTicks);
     }
 
     void restore(State state) {
@@ -438,5 +483,7 @@ final class Election {
         recentElectionTicks = state.recentElectionTicks();
         ownRound = state.ownRound();
         released = state.released();
+        candidate = state.candidate();
+        supportTicks = state.supportTicks();
     }
 }

@@ -400,6 +400,7 @@ public final class Replica {
             boolean goesOn = message.isResumed() && message.ballot().equals(acceptor.promised()) && from != self;
             if (acceptor.promised().isBelow(message.ballot()) || goesOn) {
                 election.follow(); // Give the candidate time to finish.
+                election.support(from);
             }
             acceptor.onPrepare(from, message, effects);
         }

@@ -68,9 +68,10 @@ final class FollowerFlow {
      * @param ring the number of slots that a member keeps in memory
      */
     void onProgress(long memberUpTo, long leaderUpTo, int ring, long nowNanos) {
-        lacksRoom &= sampledUpTo - memberUpTo > ring;
+        // Proposals resume only when the gap is small, so that the member can store them while it fetches the rest.
+        lacksRoom &= sampledUpTo - memberUpTo > ring / 8;
         if (nowNanos - sampledNanos > electionNanos + link.roundTrip().timeoutNanos()) {
-            lacksRoom = sampledUpTo - memberUpTo > ring;
+            lacksRoom |= sampledUpTo - memberUpTo > ring;
             sampledUpTo = leaderUpTo;
             sampledNanos = nowNanos;
         }
