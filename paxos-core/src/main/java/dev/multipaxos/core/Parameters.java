@@ -200,12 +200,18 @@ public record Parameters(
      * Returns the election timeout for members that take the given time to respond. A lost packet delays the heartbeats
      * by about three response times. The configured timeout already allows for a delay of one heartbeat interval.
      *
-     * @param responseTicks see {@link Input.ResponseTime}
-     * @return the timeout in ticks, which is never less than {@link #electionTicks()}
+     * @param election the configured election timeout
+     * @param heartbeat the heartbeat interval, in the same unit
+     * @param response the time within which nearly all responses arrive, in the same unit
+     * @return the timeout, which is never less than the configured one
      */
-    public int electionTicks(int responseTicks) {
-        long extension = Math.max(0, 3L * responseTicks - heartbeatTicks);
-        return (int) Math.min(electionTicks + extension, (long) ELECTION_GROWTH_MAX * electionTicks);
+    public static long electionTimeout(long election, long heartbeat, long response) {
+        return Math.min(election + Math.max(0, 3 * response - heartbeat), ELECTION_GROWTH_MAX * election);
+    }
+
+    /** Returns {@link #electionTimeout} in ticks. */
+    int electionTicks(int responseTicks) {
+        return (int) electionTimeout(electionTicks, heartbeatTicks, responseTicks);
     }
 
     /** Returns the approximate maximum size of one response, across all its chunks. */

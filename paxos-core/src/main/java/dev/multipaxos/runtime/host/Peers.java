@@ -109,7 +109,9 @@ final class Peers {
             timeoutGrowth =
                     Math.min(timeoutGrowth + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
         }
-        peer.onBeat(hostHeartbeat, self.bootCount(), electionTicks + timeoutGrowth / REMEMBERED, changed);
+        long silenceNanos = host.catalogNode().assembly().links().silenceNanosMax(from);
+        int patienceTicks = Math.max(electionTicks, (int) (silenceNanos / host.timing().tick().toNanos()));
+        peer.onBeat(hostHeartbeat, self.bootCount(), patienceTicks + timeoutGrowth / REMEMBERED, changed);
         HostHeartbeat.Sender now = peer.lastStatus();
         if (now.life() != before.life()
                 || now.able() != before.able()

@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -14,7 +15,7 @@ import java.util.function.Supplier;
 public final class IsolationDetector {
 
     /** The collaborators of this class. */
-    public record Parts(AddressBook addresses, Supplier<Set<Integer>> connected) {}
+    public record Parts(AddressBook addresses, Supplier<Set<Integer>> connected, PeerLinks links) {}
 
     private static final int ELECTIONS = 4;
 
@@ -39,7 +40,7 @@ public final class IsolationDetector {
         }
         if (leadership.isLeading() || parts.connected().get().isEmpty()) {
             lastReceivedNanos = clock.nowNanos();
-        } else if (clock.nowNanos() - lastReceivedNanos >= timeoutNanos) {
+        } else if (clock.nowNanos() - lastReceivedNanos >= timeoutNanos + ELECTIONS * parts.links().timeoutNanosMax()) {
             lastReceivedNanos = clock.nowNanos();
             parts.addresses().reconnect(parts.connected().get());
         }

@@ -85,7 +85,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         this.members = parts.membershipMonitor();
         this.isolationDetector = new IsolationDetector(
                 settings,
-                new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected),
+                new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected, parts.links()),
                 parts.leadership(),
                 parts.clock());
         this.leaderPriority = new LeaderPriority(

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.Timing;
+import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
@@ -56,6 +57,12 @@ public final class PeerLinks {
             max = Math.max(max, link.isConnected() ? link.roundTrip().timeoutNanos() : 0);
         }
         return max;
+    }
+
+    /** {@return how long a member may be silent before it counts as failed} Any thread may call this. */
+    public long silenceNanosMax(int member) {
+        return Parameters.electionTimeout(
+                timing.electionTimeout().toNanos(), timing.heartbeat().toNanos(), timeoutNanos(member));
     }
 
     /**
