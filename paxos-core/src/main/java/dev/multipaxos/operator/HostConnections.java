@@ -6,12 +6,15 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -56,9 +59,10 @@ final class HostConnections {
      *
      * @param request creates the request from its id
      * @param responseBytes the expected size of the response
-     * @return the response. There is no timeout; the caller abandons the request by completing the future
+     * @param timeout how long to wait for the response. The time starts again while earlier responses keep arriving
+     * @return the response, or a {@link TimeoutException}. The caller may abandon the request by completing the future
      */
-    CompletableFuture<ClientMessage> send(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
+    CompletableFuture<ClientMessage> send(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes, Duration timeout) {
         CompletableFuture<ClientMessage> response = new CompletableFuture<>();
         Connection connection;
         long id;
@@ -70,6 +74,7 @@ final class HostConnections {
             connection.waiting.add(new Request(id, ClientCodec.frame(request.apply(id)), bytes, response));
         }
         CompletableFuture<?> unused = response.whenComplete((message, failure) -> connection.onEnded(id));
+        connection.expire(id, response, timeout.toNanos(), timeout.toNanos());
         connection.sendWaiting();
         return response;
     }
@@ -98,12 +103,35 @@ final class HostConnections {
         private final Map<Long, Request> sent = new HashMap<>();
         private volatile Transport.@Nullable Link link;
         private int expectedBytes;
+        // The id of the last request that got a large response, and when that response arrived.
+        private long largeId = Long.MAX_VALUE;
+        private long largeNanos;
         private boolean isSending; // Prevents recursion when a request fails immediately.
 
         Connection(MemberRoute route) {
             this.route = route;
             this.address = route.address();
             this.hello = route.hello(MemberRequests.ANY_CLUSTER, NO_GROUP);
+        }
+
+        /** Fails a request after a delay, unless its response may be queued after large ones on a slow link. */
+        void expire(long id, CompletableFuture<ClientMessage> response, long timeoutNanos, long delayNanos) {
+            CompletableFuture<?> unused = response.handle((message, failure) -> id)
+                    .orTimeout(delayNanos, TimeUnit.NANOSECONDS)
+                    .whenComplete((ended, timedOut) -> {
+                        if (response.isDone()) {
+                            return;
+                        }
+                        long leftNanos;
+                        synchronized (HostConnections.this) {
+                            leftNanos = largeId < id ? largeNanos + timeoutNanos - System.nanoTime() : 0;
+                        }
+                        if (leftNanos > 0) {
+                            expire(id, response, timeoutNanos, leftNanos);
+                        } else {
+                            response.completeExceptionally(new TimeoutException());
+                        }
+                    });
         }
 
         void onEnded(long id) {
@@ -183,6 +211,10 @@ final class HostConnections {
             Request request;
             synchronized (HostConnections.this) {
                 request = sent.get(requestId(message));
+                if (request != null && frame.length() > RESPONSE_BYTES_MIN) {
+                    largeId = request.id();
+                    largeNanos = System.nanoTime();
+                }
             }
             if (request != null) {
                 request.response().complete(message);

@@ -243,7 +243,7 @@ record MemberRequests(
 
     /** {@return a host's response to a request that addresses no single replica, regardless of its status} */
     CompletableFuture<Operated> sendToHost(String host, LongFunction<ClientMessage> request, long responseBytes) {
-        return withTimeout(host, hosts.send(routes.to(host), request, responseBytes))
+        return explained(host, hosts.send(routes.to(host), request, responseBytes, timeout))
                 .thenApply(response -> expect(host, response, Operated.class));
     }
 
@@ -267,14 +267,15 @@ record MemberRequests(
     private CompletableFuture<ClientMessage> exchange(
             String member, MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
         String named = name;
-        return withTimeout(
+        return explained(
                 member,
                 named == null
-                        ? ask(member, route, request.apply(1))
+                        ? ask(member, route, request.apply(1)).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                         : hosts.send(
                                 route,
                                 id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),
-                                responseBytes));
+                                responseBytes,
+                                timeout));
     }
 
     private CompletableFuture<ClientMessage> ask(String member, MemberRoute route, ClientMessage request) {
@@ -297,9 +298,8 @@ record MemberRequests(
         return future;
     }
 
-    private CompletableFuture<ClientMessage> withTimeout(String member, CompletableFuture<ClientMessage> response) {
-        return response.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(explain(member, failure)));
+    private CompletableFuture<ClientMessage> explained(String member, CompletableFuture<ClientMessage> response) {
+        return response.exceptionallyCompose(failure -> CompletableFuture.failedFuture(explain(member, failure)));
     }
 
     /**

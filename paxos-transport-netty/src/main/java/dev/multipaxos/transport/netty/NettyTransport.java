@@ -311,7 +311,8 @@ public final class NettyTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * The response or failure is reported within twice {@link NettyOptions#handshakeDeadline}.
+     * The response or failure is reported within twice {@link NettyOptions#handshakeDeadline}. That time starts again
+     * whenever a large request or response makes progress on a slow link.
      *
      * @throws IllegalArgumentException if the address is malformed, or the request is larger than the frame limit
      * @throws IllegalStateException if the transport is not running

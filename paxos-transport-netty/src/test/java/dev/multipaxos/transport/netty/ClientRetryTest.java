@@ -160,6 +160,134 @@ class ClientRetryTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void a_command_does_not_wait_after_the_connection_to_a_healthy_leader_was_reset(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+
+            client.network.resetAll();
+
+            assertThat(client.execute("command")).isLessThan(ofMillis(100));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_slow_leader_gets_each_command_once(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.chooses = false;
+            client.cluster.requests.clear();
+            client.network.attempts.clear();
+            ClientCall<Object> call = client.propose("command");
+
+            client.loop.runFor(ofSeconds(12));
+            client.cluster.chooseAll();
+            client.settle();
+
+            assertThat(call).isCompletedWithValue("command");
+            assertThat(client.cluster.times(Submit.class)).hasSize(1);
+            assertThat(client.network.attempts).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_slow_leader_is_left_promptly_when_it_is_deposed_without_a_notice(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.chooses = false;
+            ClientCall<Object> call = client.propose("command");
+            client.loop.runFor(ofSeconds(5));
+
+            client.cluster.hung.add(1);
+            client.cluster.elect(2);
+            client.cluster.chooses = true;
+
+            assertThat(client.loop.runUntil(call::isDone, ofSeconds(20))).isLessThan(ofMillis(1_200));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_dropped_command_is_resent_after_a_later_command_has_its_result(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ClientCall<Object> dropped = proposeAndDrop(client, NO_DEADLINE);
+
+            client.execute("later");
+
+            assertThat(client.loop.runUntil(dropped::isDone, ofSeconds(20))).isLessThan(ofSeconds(3));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_dropped_command_without_a_successor_is_resent_before_its_deadline(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ClientCall<Object> dropped = proposeAndDrop(client, ofMillis(1_500));
+
+            client.loop.runUntil(dropped::isDone, ofSeconds(2));
+
+            assertThat(dropped).isCompletedWithValue("dropped");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void commands_that_queue_up_in_the_client_are_refused_only_during_a_sustained_overload(Kind kind) {
+        for (boolean isOverloaded : List.of(false, true)) {
+            try (SteppedClient client = new SteppedClient(kind)) {
+                client.execute("opens the session");
+                client.cluster.chooses = false;
+                List<ClientCall<Object>> calls = new ArrayList<>();
+                for (int i = 0; i < 5_000; i++) {
+                    calls.add(client.propose("command " + i));
+                }
+
+                // In each round, the leader executes one window of commands, or refuses it.
+                for (int round = 0; round < 12; round++) {
+                    client.loop.runFor(ofMillis(200));
+                    client.cluster.endProposals(isOverloaded && round % 2 == 0 ? Status.OVERLOADED : null);
+                }
+                client.cluster.chooses = true;
+                client.cluster.chooseAll();
+                client.settle();
+
+                ClientCall<Object> last = calls.get(calls.size() - 1);
+                assertThat(last).isDone();
+                assertThat(last.isCompletedExceptionally()).isEqualTo(isOverloaded);
+                assertThat(client.cluster.executions("command 4999")).isEqualTo(isOverloaded ? 0 : 1);
+            }
+        }
+    }
+
+    private static ClientCall<Object> proposeAndDrop(SteppedClient client, Duration deadline) {
+        client.execute("opens the session");
+        client.cluster.chooses = false;
+        ClientCall<Object> call = client.propose("dropped", deadline);
+        client.settle();
+        client.cluster.dropProposals();
+        client.cluster.chooses = true;
+        return call;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_frame_carries_the_longest_remaining_time_of_its_commands(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.propose("short", ofSeconds(3));
+            client.propose("long", ofSeconds(7));
+
+            client.settle();
+
+            assertThat(client.cluster.requests.get(client.cluster.requests.size() - 1).message())
+                    .isInstanceOfSatisfying(
+                            Submit.class,
+                            submit -> assertThat(submit.timeoutMillis()).isBetween(6_900, 7_000));
+        }
+    }
+
     private static void assertHungLeaderIsLeftPromptly(SteppedClient client) {
         client.cluster.hung.add(1);
         client.cluster.elect(2);

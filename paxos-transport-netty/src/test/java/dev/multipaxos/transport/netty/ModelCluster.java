@@ -155,6 +155,19 @@ public final class ModelCluster {
         proposed.clear();
     }
 
+    /** Rejects the proposals that are not chosen yet with a status, or chooses them if the status is null. */
+    void endProposals(@Nullable Status status) {
+        if (status != null) {
+            for (Proposal proposal : proposed) {
+                Command command = proposal.command();
+                Result result = new Result(command.session(), command.sequence(), status, Bytes.EMPTY);
+                proposal.from().reply(new ClientMessage.Results(List.of(result)));
+            }
+            proposed.clear();
+        }
+        chooseAll();
+    }
+
     public void expireSessions() {
         sessions.clear();
     }

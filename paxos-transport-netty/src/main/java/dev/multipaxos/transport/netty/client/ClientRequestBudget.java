@@ -10,6 +10,7 @@ public final class ClientRequestBudget {
     private final long bytesMax;
     private final AtomicInteger calls = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong refusals = new AtomicLong();
 
     public ClientRequestBudget(int callsMax, long bytesMax) {
         this.callsMax = callsMax;
@@ -23,10 +24,12 @@ public final class ClientRequestBudget {
     public boolean enter(int callBytes) {
         if (calls.incrementAndGet() > callsMax) {
             calls.decrementAndGet();
+            refusals.incrementAndGet();
             return false;
         }
         if (bytes.addAndGet(callBytes) > bytesMax) {
             leave(callBytes);
+            refusals.incrementAndGet();
             return false;
         }
         return true;
@@ -35,6 +38,11 @@ public final class ClientRequestBudget {
     void leave(int callBytes) {
         calls.decrementAndGet();
         bytes.addAndGet(-callBytes);
+    }
+
+    /** {@return how many calls have found no capacity} */
+    long refusals() {
+        return refusals.get();
     }
 
     /** {@return whether any call is pending} */

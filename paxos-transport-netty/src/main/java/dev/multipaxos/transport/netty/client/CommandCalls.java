@@ -4,6 +4,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.PeerText;
@@ -27,11 +28,11 @@ import org.slf4j.LoggerFactory;
 public final class CommandCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
-    private static final int RETRY_FACTOR_MAX = 16;
 
     private final Route link;
     private final SubmitFrames frames;
     private final ResponseWindow window;
+    private final CallerOverload overload;
     private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
 
     private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
@@ -53,9 +54,27 @@ public final class CommandCalls {
     /** If the last refusal was due to a full disk, a description of that disk; otherwise empty. */
     private String diskFull = "";
 
+    // The frame and the number of the last command that was executed after it had been sent once. The leader keeps the
+    // order of a session's commands, so any command that was sent before this one and has no result was dropped.
+    private long executedFrame;
+    private long executedSequence;
+
+    // Whether results have arrived since the last check for timeouts, and the time of the last check that saw any.
+    private boolean hasResults;
+    private long resultsNanos;
+
+    /** Whether the leader has reported an overload since the last check for timeouts. */
+    private boolean wasOverloaded;
+
+    // While the queue of waiting commands stands, the position of its last command at a recent time, and that time.
+    private long markedPosition;
+    private long markedNanos;
+
     private @Nullable Runnable onSessionClosed;
 
-    CommandCalls(Route link, SubmitFrames frames, ResponseWindow window) {
+    CommandCalls(Route link, SubmitFrames frames, ResponseWindow window, long now) {
+        this.resultsNanos = now;
+        this.overload = new CallerOverload(now);
         this.window = window;
         this.link = link;
         this.frames = frames;
@@ -172,6 +191,7 @@ public final class CommandCalls {
 
     public void onResults(ClientMessage.Results results) {
         boolean expired = false;
+        hasResults = true;
         diskFull = "";
         for (ClientMessage.Result result : results.results()) {
             if (result.sequence() == 0) {
@@ -193,12 +213,17 @@ public final class CommandCalls {
         boolean onlyTry = call.submissions() <= 1;
         switch (result.status()) {
             case OK -> {
+                if (call.tries() == 1) {
+                    executedFrame = call.frame();
+                    executedSequence = call.sequence();
+                }
                 link.progress();
                 endRenewal();
                 session.remove(call);
                 call.succeed(result.payload(), link.hostedGroup(), slot);
             }
             case OVERLOADED -> {
+                wasOverloaded = true;
                 if (onlyTry) {
                     fail(
                             call,
@@ -419,18 +444,61 @@ public final class CommandCalls {
         }
     }
 
-    /** Marks timed-out requests for resending. A request may have been lost even if others got responses. */
+    /** Marks the requests for resending that the leader has probably dropped, although its connection is intact. */
     public void onTime(long now, long retryNanos) {
-        if (openingInFlight && session.isSilent(now, 2 * retryNanos)) {
+        ConnectionActivity activity = link.activity();
+        if (hasResults) {
+            hasResults = false;
+            resultsNanos = now;
+        }
+        if (openingInFlight && session.isSilent(now, 2 * retryNanos + ConnectionActivity.distanceNanos(activity))) {
             openingInFlight = false;
         }
         session.forEach(call -> {
-            long timeout = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, call.submissions());
-            if (call.isInFlight() && now - call.sentNanos() > timeout) {
+            if (call.isInFlight() && isDropped(call, activity, now, retryNanos)) {
                 call.lost();
                 resend = true;
             }
         });
+        shedWaiting(now);
+    }
+
+    /** Refuses the commands that wait in a standing queue, where they would only use up their time. */
+    private void shedWaiting(long now) {
+        if (wasOverloaded) {
+            wasOverloaded = false;
+            overload.onRefused(now);
+        }
+        if (waiting.isEmpty() || !overload.isStanding(session.floor(), waiting.element().budgetRefusals(), now)) {
+            markedPosition = 0;
+        } else if (markedPosition == 0 || now - markedNanos >= CallerOverload.WAIT_NANOS_MAX / 2) {
+            while (!waiting.isEmpty() && waiting.element().position <= markedPosition) {
+                waiting.remove()
+                        .fail(new PaxosException.Overloaded("commands arrive faster than the group executes them;"
+                                + " the command was not executed, try again later"));
+                overload.onRefused(now);
+            }
+            markedPosition = waiting.isEmpty() ? 0 : waiting.getLast().position;
+            markedNanos = now;
+        }
+    }
+
+    /**
+     * A late result alone is no reason to resend a command, because the copy would add to the load that delays the
+     * result. However, nothing reveals the loss of a session's last command. That command is resent if the session has
+     * had no result for half of the time that the command had left.
+     */
+    private boolean isDropped(ClientCall<?> call, @Nullable ConnectionActivity activity, long now, long retryNanos) {
+        long longestNanos = LeaderSilence.RETRY_FACTOR_MAX * retryNanos;
+        long backoffNanos = Backoff.delay(retryNanos, longestNanos, call.submissions() - 1);
+        long sentNanos = call.sentNanos();
+        if (call.frame() < executedFrame || (call.frame() == executedFrame && call.sequence() < executedSequence)) {
+            return now - sentNanos > backoffNanos;
+        }
+        long sinceNanos = resultsNanos - sentNanos > 0 ? resultsNanos : sentNanos;
+        long halfNanos = (call.deadlineNanos - sentNanos) / 2;
+        return ConnectionActivity.waitedNanos(activity, sinceNanos, now)
+                > Math.min(longestNanos, Math.max(backoffNanos, halfNanos));
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */

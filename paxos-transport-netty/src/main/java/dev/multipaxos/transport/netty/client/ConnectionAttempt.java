@@ -37,6 +37,8 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     private @Nullable InetSocketAddress address;
     private @Nullable ServerConnection connection;
     private Hello.@Nullable Member hello;
+    private long startNanos;
+    private long handshakeNanos;
     private boolean usesTls;
     private boolean retriesInPlaintext;
     private boolean ended;
@@ -74,6 +76,7 @@ final class ConnectionAttempt implements ServerConnection.Listener {
             return;
         }
         address = resolved;
+        startNanos = connector.nanoTime();
         connector
                 .connect(resolved, channel -> {
                     ServerConnection made = new ServerConnection(server, member, channel, connector.settings(), this);
@@ -129,6 +132,11 @@ final class ConnectionAttempt implements ServerConnection.Listener {
         return Objects.requireNonNull(hello);
     }
 
+    /** {@return the time that it took to connect and to complete the handshake} */
+    long handshakeNanos() {
+        return handshakeNanos;
+    }
+
     String error() {
         return error;
     }
@@ -165,6 +173,7 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     @Override
     public void onAdmitted(ServerConnection admitted, Hello.Member theirs) {
         hello = theirs;
+        handshakeNanos = connector.nanoTime() - startNanos;
         connector.reachability().onResponse(server, address());
         owner.onAdmitted(this);
     }

@@ -26,7 +26,6 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
     private @Nullable ConnectionAttempt attempt;
     private @Nullable ScheduledFuture<?> timer;
     private int failures;
-    private long startNanos;
     private boolean isDraining;
 
     DirectSwitch(Connector connector, ServerLink link, HostPort address, int member) {
@@ -37,7 +36,6 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
     }
 
     void start() {
-        startNanos = connector.nanoTime();
         ConnectionAttempt next = new ConnectionAttempt(connector, address, 0, link, this);
         attempt = next;
         next.start(failures);
@@ -67,7 +65,7 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
         }
         long now = connector.nanoTime();
         // The handshake took at least two round trips, and a command on the relayed connection needs about three.
-        long drainNanos = Math.min(connector.retryNanos() / 2, Math.max(DRAIN_NANOS_MIN, 2 * (now - startNanos)));
+        long drainNanos = Math.min(connector.retryNanos() / 2, Math.max(DRAIN_NANOS_MIN, 2 * direct.handshakeNanos()));
         isDraining = true;
         switchWhenDrained(direct, now + drainNanos);
     }

@@ -1,7 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Objects;
 import java.util.function.Function;
@@ -13,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * a leader change or a timeout, until their deadline. A {@link Locator} decides where they go. Owned by one event loop.
  */
 public final class GroupClient {
-    private static final int RETRY_FACTOR_MAX = 16;
-
     private final Locator locator;
     private final Connector connector;
     private final ResponseWindow commandWindow;
@@ -28,8 +25,7 @@ public final class GroupClient {
     /** The number of calls that have been queued for the leader. */
     private long queued;
 
-    /** The start of the current wait for a response from the leader. */
-    private long waitStartNanos;
+    private final LeaderSilence silence;
 
     /** Whether the group is in the runtime's queue of groups to flush. */
     boolean isFlushDue;
@@ -41,10 +37,11 @@ public final class GroupClient {
         this.commandWindow = ResponseWindow.forCommands(connector.responses(), this::send);
         this.queryWindow = ResponseWindow.forQueries(connector.responses(), this::send);
         this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send);
-        this.commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow);
+        this.commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow, connector.nanoTime());
         this.queries = new QueryCalls(locator.leader(), connector, queryWindow);
         this.nearestReads = new QueryCalls(locator.nearest(), connector, nearestWindow);
         this.membershipCalls = locator.membershipCalls();
+        this.silence = new LeaderSilence(locator, connector.retryNanos());
         restartWait();
     }
 
@@ -198,12 +195,26 @@ public final class GroupClient {
 
     /** Gives the presumed leader a full timeout to respond. */
     public void restartWait() {
-        waitStartNanos = connector.nanoTime();
+        silence.restart(connector.nanoTime());
     }
 
     /** {@return the time since the client last began to wait for the leader, or last got a response from it} */
     public long silentNanos(long now) {
-        return now - waitStartNanos;
+        return silence.nanos(now);
+    }
+
+    /**
+     * Handles the presumed leader's response to a probe. Another member may be able to serve a read, so a slow leader
+     * is worth waiting for only if there are commands, or reads that have already been tried elsewhere.
+     */
+    public void onProbed(boolean leads) {
+        boolean needsThisMember = !commands.isEmpty() || commands.isRenewing() || queries.hasRetries();
+        silence.onProbed(leads && needsThisMember, connector.nanoTime());
+    }
+
+    /** {@return whether the client is waiting for a leader that is slow but alive} */
+    public boolean isLeaderSlow() {
+        return silence.isExtended();
     }
 
     /** Marks timed-out commands for resending, and tries another member if the leader does not respond at all. */
@@ -216,11 +227,14 @@ public final class GroupClient {
         if (isHeldBack()) {
             restartWait();
         }
-        long silentNanos = Math.max(
-                needsLeader() ? silentNanos(now) : 0, membershipCalls == null ? 0 : membershipCalls.silentNanos(now));
-        if ((locator.leader().isConnected() || locator.isLocating())
-                && silentNanos > Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, locator.timeouts())) {
-            locator.onLeaderTimeout(silentNanos);
+        if (locator.leader().isConnected() || locator.isLocating()) {
+            long membersNanos = membershipCalls == null ? 0 : membershipCalls.silentNanos(now);
+            if (needsLeader() && silence.check(now)) {
+                locator.onLeaderTimeout(silentNanos(now));
+            } else if (ConnectionActivity.waitedNanos(locator.leader().activity(), now - membersNanos, now)
+                    > silence.timeoutNanos()) {
+                locator.onLeaderTimeout(membersNanos);
+            }
         }
         locator.onTime(now);
     }
@@ -320,7 +334,7 @@ public final class GroupClient {
      */
     public void abandonSession() {
         CommandCalls old = commands;
-        commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow);
+        commands = new CommandCalls(locator.leader(), connector.frames(), commandWindow, connector.nanoTime());
         old.removeIf(call -> {
             if (call.mayTakeEffect()) {
                 call.fail(new PaxosException.OutcomeUnknown("group \"" + call.group

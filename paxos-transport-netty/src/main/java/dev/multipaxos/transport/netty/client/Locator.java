@@ -33,6 +33,12 @@ public interface Locator {
     /** Enforces the locator's own timeouts. */
     void onTime(long now);
 
+    /**
+     * Asks the presumed leader whether it leads, and returns whether the request was sent. The response goes to
+     * {@link GroupClient#onProbed}.
+     */
+    boolean probeLeader();
+
     /** Gives up on a presumed leader that has not responded in time. */
     void onLeaderTimeout(long silentNanos);
 

@@ -34,6 +34,11 @@ public abstract class PendingCall<T> extends ClientFuture<T> {
     /** {@return the result of a call that has succeeded} */
     abstract T result();
 
+    /** {@return how many calls the budget of this call's client has refused} */
+    long budgetRefusals() {
+        return budget.refusals();
+    }
+
     boolean hasEnded() {
         return ended;
     }

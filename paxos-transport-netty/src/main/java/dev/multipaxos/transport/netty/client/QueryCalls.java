@@ -136,11 +136,17 @@ public final class QueryCalls {
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<?> query : inFlight.values()) {
             long timeoutNanos = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
-            if (now - query.sentNanos() - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos) {
+            long waitedNanos = ConnectionActivity.waitedNanos(link.activity(), query.sentNanos(), now);
+            if (waitedNanos - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** {@return whether any query in flight has been sent before} */
+    boolean hasRetries() {
+        return inFlight.values().stream().anyMatch(query -> query.tries() > 1);
     }
 
     /** {@return whether any query is halfway to its deadline and still on its first attempt} */

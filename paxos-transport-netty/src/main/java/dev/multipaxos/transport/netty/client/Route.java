@@ -22,6 +22,10 @@ public interface Route {
     @Nullable
     ServerFate server();
 
+    /** {@return the measurements of the connection on which responses are awaited; null without a connection} */
+    @Nullable
+    ConnectionActivity activity();
+
     /** {@return the number of the group's voting members; 0 if it is unknown} */
     int voters();
 

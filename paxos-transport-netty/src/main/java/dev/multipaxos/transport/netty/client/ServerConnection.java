@@ -39,6 +39,9 @@ public final class ServerConnection extends Connection {
 
         void onBurstEnd();
 
+        /** Called repeatedly while a frame crosses the connection slowly, in either direction. */
+        default void onTransfer() {}
+
         /** Reports a problem with this server as human-readable text. */
         void onError(HostPort server, String what);
 
@@ -194,6 +197,16 @@ public final class ServerConnection extends Connection {
     @Override
     public void onBurstEnd() {
         listener.onBurstEnd();
+    }
+
+    @Override
+    public void onSlowFrame(ChannelHandlerContext context) {
+        listener.onTransfer();
+    }
+
+    @Override
+    public void onSlowFrameAcknowledged() {
+        listener.onTransfer();
     }
 
     @Override

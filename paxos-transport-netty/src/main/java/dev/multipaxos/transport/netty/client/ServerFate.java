@@ -28,6 +28,7 @@ public final class ServerFate implements RetryGuard.Recipient {
     private final int member;
     private final boolean isRelayed;
     private boolean hasReads;
+    private boolean isBroken;
     private @Nullable Fate fate; // null while there is no reason for a check
 
     /** Creates the fate of the server that is known as {@code server}, and was reached by the given attempt. */
@@ -51,9 +52,14 @@ public final class ServerFate implements RetryGuard.Recipient {
         fate = Fate.UNHARMED;
     }
 
-    /** Notes that the connection has broken. The check starts at once, before the server can be restarted. */
-    void onBroken() {
-        if (hasReads) {
+    /**
+     * Notes that the connection has broken. The check starts at once, before the server can be restarted.
+     *
+     * @param mayLead whether the link would ignore redirects to the server until the check shows that it is alive
+     */
+    void onBroken(boolean mayLead) {
+        isBroken = true;
+        if (hasReads || mayLead) {
             check();
         }
     }
@@ -98,6 +104,9 @@ public final class ServerFate implements RetryGuard.Recipient {
         public void onAdmitted(ConnectionAttempt attempt) {
             conclude(Fate.UNHARMED);
             attempt.cancel();
+            if (isBroken) {
+                link.servers().recovered(server);
+            }
         }
 
         @Override

@@ -91,6 +91,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     /** The address under which the server of {@link #opened} is known, even if it was reached through another. */
     private HostPort server;
 
+    private @Nullable ConnectionActivity activity;
     private int node;
     private int voters;
     private boolean knowsChanges;
@@ -165,6 +166,11 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     @Override
     public @Nullable ServerFate server() {
         return admitted == null ? null : fate;
+    }
+
+    @Override
+    public @Nullable ConnectionActivity activity() {
+        return admitted == null ? null : activity;
     }
 
     @Override
@@ -303,6 +309,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         race = null;
         server = address;
         fate = new ServerFate(connector, this, address, winner);
+        activity = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
         ServerConnection connection = winner.adopt(this);
         opened = connection;
         if (winner.isRelayed()) {
@@ -386,7 +393,17 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     @Override
     public void onBurstEnd() {
+        if (activity != null) {
+            activity.onMessages(connector.nanoTime());
+        }
         runtime.flush();
+    }
+
+    @Override
+    public void onTransfer() {
+        if (activity != null) {
+            activity.onTransfer(connector.nanoTime());
+        }
     }
 
     @Override
@@ -421,7 +438,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         if (lost != null && (gone.wasRefused() || closed)) {
             lost.onExplained();
         } else if (lost != null && !gone.hasTimedOut()) {
-            lost.onBroken();
+            lost.onBroken(choice == Choice.LEADER);
         }
         if (admitted != null) {
             connector.responses().onConnectionLost();

@@ -77,6 +77,11 @@ public final class Servers {
         avoidedUntilNanos.put(address, clock.getAsLong() + AVOIDED_NANOS);
     }
 
+    /** Records that a server has responded to a new handshake, so that only its connection had failed. */
+    void recovered(HostPort address) {
+        avoidedUntilNanos.remove(address);
+    }
+
     private boolean isAvoided(HostPort address) {
         Long until = avoidedUntilNanos.get(address);
         return until != null && clock.getAsLong() - until < 0;

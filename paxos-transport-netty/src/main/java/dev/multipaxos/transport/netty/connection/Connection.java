@@ -64,6 +64,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     private @Nullable ScheduledFuture<?> deadline;
     private @Nullable ScheduledFuture<?> intervals;
     private boolean sendsPings;
+    private boolean awaitsPong;
     private int silentIntervals;
     private @Nullable Object waiting; // the head of the outbound buffer one interval ago
     private long waitingProgress; // how many bytes of `waiting` had been written by then
@@ -108,6 +109,12 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
      *     accepts, and a second byte states that the peer repeats this pong while it receives data
      */
     public void onPong(Bytes kind) {}
+
+    /** Called repeatedly while a frame from the peer arrives slowly. */
+    public void onSlowFrame(ChannelHandlerContext context) {}
+
+    /** Called for an empty pong that responds to no ping. The peer reports that it is slowly receiving a frame. */
+    public void onSlowFrameAcknowledged() {}
 
     /** Handles a {@link Frame#RELAY} frame, which only some connections expect. */
     public void onRelay(Bytes body) throws FrameException {
@@ -257,6 +264,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
             }
             closeNow(context.channel());
         } else if (sendsPings) {
+            awaitsPong = true;
             send(context, Frame.PING, Bytes.EMPTY);
         }
     }
@@ -380,7 +388,13 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                     send(context, Frame.PONG, Bytes.EMPTY);
                 }
             }
-            case Frame.PONG -> onPong(frame.body());
+            case Frame.PONG -> {
+                if (!awaitsPong && frame.body().length() == 0) {
+                    onSlowFrameAcknowledged();
+                }
+                awaitsPong = false;
+                onPong(frame.body());
+            }
             case Frame.RELAY -> onRelay(frame.body());
             default -> throw new FrameException("sent a frame of unknown kind " + frame.kind());
         }
@@ -391,6 +405,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         if (delivered) {
             delivered = false;
             onBurstEnd();
+        }
+        if (admitted && !closing && decoder.isReceivingSlowly()) {
+            onSlowFrame(context);
         }
     }
 

@@ -27,7 +27,8 @@ public record Frame(byte kind, Bytes body) {
     public static final byte PING = 4;
     /**
      * The response to a ping. A node also sends an unsolicited pong after its hello. The body of that pong is one byte,
-     * which gives the highest frame kind that the node supports.
+     * which gives the highest frame kind that the node supports. A client gets unsolicited, empty pongs while one of
+     * its frames arrives slowly.
      */
     public static final byte PONG = 5;
     /** The hello of a connection that carries bulk data. */

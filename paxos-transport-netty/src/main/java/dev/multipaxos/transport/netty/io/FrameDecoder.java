@@ -20,10 +20,15 @@ public final class FrameDecoder extends ByteToMessageDecoder {
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int TLS_MAJOR_VERSION = 3;
 
+    /** A frame counts as slow if its bytes keep arriving for this long. */
+    private static final long SLOW_NANOS = 100_000_000;
+
     private final CRC32C crc = new CRC32C();
     private int bodyBytesMax = Frame.HELLO_BYTES_MAX;
     private boolean broken;
     private boolean heard;
+    private boolean isTimed; // whether `timedNanos` refers to the incomplete frame
+    private long timedNanos;
 
     /** Sets the maximum body size for subsequent frames. Called on the connection's event loop. */
     public void bodyBytesMax(int bytes) {
@@ -35,6 +40,23 @@ public final class FrameDecoder extends ByteToMessageDecoder {
         boolean since = heard;
         heard = false;
         return since;
+    }
+
+    /**
+     * {@return whether an incomplete frame has been arriving for a while} The result is true at most ten times a
+     * second. Called on the connection's event loop after each read.
+     */
+    public boolean isReceivingSlowly() {
+        if (actualReadableBytes() == 0) {
+            return false;
+        }
+        long now = System.nanoTime();
+        boolean isSlow = isTimed && now - timedNanos >= SLOW_NANOS;
+        if (isSlow || !isTimed) {
+            isTimed = true;
+            timedNanos = now;
+        }
+        return isSlow;
     }
 
     @Override
@@ -87,6 +109,7 @@ public final class FrameDecoder extends ByteToMessageDecoder {
                             + " corrupted in transit",
                     body.length, expected, actual));
         }
+        isTimed = false;
         out.add(new Frame(kind, Bytes.wrap(body)));
     }
 

@@ -210,6 +210,14 @@ public final class AcceptedConnection extends Connection {
         }
     }
 
+    /** A client cannot see how much of its frame has left the socket buffers, so this side reports the progress. */
+    @Override
+    public void onSlowFrame(ChannelHandlerContext context) {
+        if (sender == null && channel.isWritable()) {
+            send(context, Frame.PONG, Bytes.EMPTY);
+        }
+    }
+
     @Override
     public void onOutOfMemory(OutOfMemoryError error) {
         // Reporting the error stops the member, so it is reported only for a peer's connection. For a client, it is

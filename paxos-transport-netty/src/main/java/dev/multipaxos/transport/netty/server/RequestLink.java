@@ -89,14 +89,26 @@ public final class RequestLink implements Link {
 
     /**
      * Starts connecting. The time limit is the connect timeout plus the handshake timeout. If there is only one
-     * request, its response must also arrive within this limit. May be called from any thread.
+     * request, its response must also arrive within this limit, which starts again while a slow frame makes progress.
+     * May be called from any thread.
      */
     public void open() {
-        long millis = 2 * shared.options().handshakeDeadline().toMillis();
         loop.execute(() -> {
-            limit = loop.schedule(() -> giveUp("no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
+            startLimit();
             resolveAndConnect(0, "");
         });
+    }
+
+    private void startLimit() {
+        long millis = 2 * shared.options().handshakeDeadline().toMillis();
+        limit = loop.schedule(() -> giveUp("no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void onTransfer() {
+        if (isOneShot && !ended && limit != null) {
+            limit.cancel(false);
+            startLimit();
+        }
     }
 
     @Override
@@ -295,6 +307,16 @@ public final class RequestLink implements Link {
 
         @Override
         public void onBurstEnd() {}
+
+        @Override
+        public void onSlowFrame(ChannelHandlerContext context) {
+            onTransfer();
+        }
+
+        @Override
+        public void onSlowFrameAcknowledged() {
+            onTransfer();
+        }
 
         @Override
         public void onClosed(Channel closed, boolean wasAdmitted) {

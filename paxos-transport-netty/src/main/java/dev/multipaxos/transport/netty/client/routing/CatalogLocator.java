@@ -4,6 +4,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
@@ -56,6 +57,9 @@ final class CatalogLocator implements Locator, Route {
     private int host;
     private long locateRequest;
     private int tried;
+
+    /** The id of the locate request that asks a silent host whether it still leads; 0 if there is none. */
+    private long probeRequest;
 
     /**
      * Identifies the calls that were queued before the locate request was sent. For calls that were queued later, the
@@ -142,6 +146,22 @@ final class CatalogLocator implements Locator, Route {
     private void endLocate() {
         cluster.endLocate(locateRequest);
         locateRequest = 0;
+        endProbe();
+    }
+
+    private void endProbe() {
+        cluster.endLocate(probeRequest);
+        probeRequest = 0;
+    }
+
+    @Override
+    public boolean probeLeader() {
+        if (host == 0) {
+            return false;
+        }
+        endProbe();
+        probeRequest = cluster.beginLocate(this);
+        return cluster.offer(host, new ClientMessage.Locate(probeRequest, name));
     }
 
     @Override
@@ -157,7 +177,12 @@ final class CatalogLocator implements Locator, Route {
     // ---- responses
 
     void onLocated(int from, ClientMessage.Located answer) {
-        if (answer.id() != locateRequest) {
+        if (answer.id() == probeRequest) {
+            endProbe();
+            calls.onProbed(
+                    from == host && answer.group() == id && answer.presence() == Presence.RUNS && answer.leader() == from);
+            return;
+        } else if (answer.id() != locateRequest) {
             onRaced(from, answer);
             return;
         }
@@ -307,6 +332,11 @@ final class CatalogLocator implements Locator, Route {
     }
 
     @Override
+    public @Nullable ConnectionActivity activity() {
+        return cluster.activity(host == 0 ? tried : host);
+    }
+
+    @Override
     public int voters() {
         return hosts.size();
     }
@@ -367,7 +397,7 @@ final class CatalogLocator implements Locator, Route {
     @Override
     public void onTime(long now) {
         nearest.onTime(now);
-        if (calls.queries().hasTimedOut(now, 2 * connector.retryNanos())) {
+        if (!calls.isLeaderSlow() && calls.queries().hasTimedOut(now, 2 * connector.retryNanos())) {
             calls.queries().onLost();
         }
     }

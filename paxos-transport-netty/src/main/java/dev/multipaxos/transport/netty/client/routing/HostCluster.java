@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
+import dev.multipaxos.transport.netty.client.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.ServerFate;
@@ -131,6 +132,13 @@ public final class HostCluster implements ClientRuntime.Cluster {
     ServerFate server(int host) {
         Link to = links.get(host);
         return to == null ? null : to.link.server();
+    }
+
+    /** {@return the measurements of the connection to a host; null without a connection} */
+    @Nullable
+    ConnectionActivity activity(int host) {
+        Link to = links.get(host);
+        return to == null ? null : to.link.activity();
     }
 
     /** Queues a frame. Returns false if the host is not connected or its queue is full. */

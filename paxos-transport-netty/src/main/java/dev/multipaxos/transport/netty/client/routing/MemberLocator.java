@@ -144,6 +144,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     }
 
     @Override
+    public boolean probeLeader() {
+        return leader.knowsChanges() && leader.offer(new ClientMessage.Describe(0));
+    }
+
+    @Override
     public void onLeaderTimeout(long silentNanos) {
         leader.servers().timedOut();
         leader.failed("it has not responded for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
@@ -233,6 +238,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         private void onDescription(ClientMessage.Description members) {
             if (accepts(leader, leaderVersion, members)) {
                 Map<Integer, HostPort> addresses = learn(members.addresses());
+                calls.onProbed(members.leader() == leader.node());
                 membershipCalls.onDescription(members);
                 if (members.stale() && members.id() != 0 && !membershipCalls.isEmpty()) {
                     leaveStale(members, addresses.get(members.leader()));

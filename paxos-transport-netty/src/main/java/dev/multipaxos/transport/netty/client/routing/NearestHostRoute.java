@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
@@ -221,7 +222,7 @@ final class NearestHostRoute implements Route {
         if (raceNumber != 0 && (now - racedNanos > connector.retryNanos() || (host == 0 && reads().isEmpty()))) {
             giveUp();
         }
-        if ((awaitsResponse && now - awaitsSinceNanos > connector.retryNanos())
+        if ((awaitsResponse && ConnectionActivity.waitedNanos(activity(), awaitsSinceNanos, now) > connector.retryNanos())
                 || reads().hasTimedOut(now, (reads().hasPlainReads() ? 2 : 1) * connector.retryNanos())) {
             leave("it does not respond");
             // If a read is halfway to its deadline, race again. If the current host is slow only because it is far
@@ -246,6 +247,11 @@ final class NearestHostRoute implements Route {
     @Override
     public @Nullable ServerFate server() {
         return cluster.server(host);
+    }
+
+    @Override
+    public @Nullable ConnectionActivity activity() {
+        return cluster.activity(host);
     }
 
     @Override
