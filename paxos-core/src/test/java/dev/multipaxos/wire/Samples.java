@@ -292,7 +292,8 @@ final class Samples {
         return new ControlMessage.Fitness(
                 new ControlMessage.Fitness.Purpose(random.nextBoolean(), random.nextBoolean(), random.nextInt(9)),
                 random.nextBoolean(),
-                new ControlMessage.Fitness.Apply(number(), number(), number(), number(), number(), random.nextBoolean()),
+                new ControlMessage.Fitness.Apply(
+                        number(), number(), number(), number(), number(), random.nextBoolean()),
                 new ControlMessage.Fitness.Machine(number(), number(), distances),
                 new ControlMessage.Fitness.Echo(anyLong(), anyLong(), number()));
     }

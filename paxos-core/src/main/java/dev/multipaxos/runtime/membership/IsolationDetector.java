@@ -40,7 +40,8 @@ public final class IsolationDetector {
         }
         if (leadership.isLeading() || parts.connected().get().isEmpty()) {
             lastReceivedNanos = clock.nowNanos();
-        } else if (clock.nowNanos() - lastReceivedNanos >= timeoutNanos + ELECTIONS * parts.links().timeoutNanosMax()) {
+        } else if (clock.nowNanos() - lastReceivedNanos
+                >= timeoutNanos + ELECTIONS * parts.links().timeoutNanosMax()) {
             lastReceivedNanos = clock.nowNanos();
             parts.addresses().reconnect(parts.connected().get());
         }

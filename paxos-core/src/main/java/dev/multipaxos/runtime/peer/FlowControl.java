@@ -64,7 +64,8 @@ public final class FlowControl implements Driver.Network {
         if (message instanceof Accept accept) {
             FollowerFlow follower = follower(to);
             if (follower.takes(accept, links) && outbox.offer(to, accept)) {
-                follower.values().add(accept.slot(), accept.slot(), accept.value().bytes());
+                follower.values()
+                        .add(accept.slot(), accept.slot(), accept.value().bytes());
             }
         } else if (message instanceof CatchUpReply reply && !reply.values().isEmpty()) {
             sendChosen(to, reply);
@@ -83,12 +84,14 @@ public final class FlowControl implements Driver.Network {
                 announce(to, false); // Otherwise the member would soon ask another member for the same slots.
             }
             follower.onAnswer(bytes);
-            follower.values().add(reply.fromSlot(), reply.fromSlot() + reply.values().size() - 1, bytes);
+            follower.values()
+                    .add(reply.fromSlot(), reply.fromSlot() + reply.values().size() - 1, bytes);
         }
     }
 
     private void onPromiseSent(int to, Promise chunk) {
-        int bytes = frameBytes(chunk.entries().stream().map(Message.Entry::value).toList());
+        int bytes =
+                frameBytes(chunk.entries().stream().map(Message.Entry::value).toList());
         if (bytes <= CHEAP_BYTES_MAX) {
             return;
         }
@@ -96,7 +99,10 @@ public final class FlowControl implements Driver.Network {
             promise = new SentSlots(links.link(to));
             promiseBallot = chunk.ballot();
         }
-        promise.add(chunk.coveredFrom(), chunk.entries().get(chunk.entries().size() - 1).slot(), bytes);
+        promise.add(
+                chunk.coveredFrom(),
+                chunk.entries().get(chunk.entries().size() - 1).slot(),
+                bytes);
     }
 
     /** Returns an upper bound on the size of the values in a frame, including their entries in the header. */

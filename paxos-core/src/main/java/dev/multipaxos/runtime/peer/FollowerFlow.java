@@ -95,7 +95,8 @@ final class FollowerFlow {
     private boolean isPaused(Accept accept, PeerLinks links) {
         long nowNanos = links.nowNanos();
         fetchesMuch = fetchesMuch
-                && nowNanos - requestedNanos <= 2 * (electionNanos + link.roundTrip().timeoutNanos());
+                && nowNanos - requestedNanos
+                        <= 2 * (electionNanos + link.roundTrip().timeoutNanos());
         if (!fetchesMuch && !lacksRoom) {
             isNeeded = false;
             return false;

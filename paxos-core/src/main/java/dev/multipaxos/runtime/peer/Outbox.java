@@ -32,7 +32,12 @@ public final class Outbox {
      * @param storage provides the journal position for each envelope
      * @param isLagging tests whether a peer lacks the required feature levels, in which case no messages are sent to it
      */
-    public Outbox(Transport transport, NodeIdentity identity, JournalWriter storage, IntPredicate isLagging, PeerLinks links) {
+    public Outbox(
+            Transport transport,
+            NodeIdentity identity,
+            JournalWriter storage,
+            IntPredicate isLagging,
+            PeerLinks links) {
         this.links = links;
         this.isLagging = isLagging;
         this.transport = transport;
@@ -54,7 +59,8 @@ public final class Outbox {
             return false;
         }
         needsFlush = true;
-        OutOfLine.run(() -> wasQueued = transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
+        OutOfLine.run(
+                () -> wasQueued = transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
         return wasQueued;
     }
 

@@ -132,7 +132,8 @@ public final class PeerLinks {
         int process = processOf.applyAsInt(member);
         LinkState link = links.get(process);
         if (link == null) {
-            link = new LinkState(timing.heartbeat().toNanos(), timing.electionTimeout().toNanos(), clock.nowNanos());
+            link = new LinkState(
+                    timing.heartbeat().toNanos(), timing.electionTimeout().toNanos(), clock.nowNanos());
             links.put(process, link);
         }
         return link;

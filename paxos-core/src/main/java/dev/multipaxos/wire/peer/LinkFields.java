@@ -32,7 +32,9 @@ final class LinkFields {
     static DecodedHeader of(ResponsePending notice) {
         return new DecodedHeader(
                 PeerHead.RESPONSE_PENDING_FIELD_NUMBER,
-                PeerProto.ResponsePending.newBuilder().setIsPromise(notice.isPromise()).build());
+                PeerProto.ResponsePending.newBuilder()
+                        .setIsPromise(notice.isPromise())
+                        .build());
     }
 
     static Probe readProbe(CodedInputStream in, Body body) throws IOException {
@@ -47,6 +49,7 @@ final class LinkFields {
     }
 
     static ResponsePending readResponsePending(CodedInputStream in) throws IOException {
-        return new ResponsePending(HeaderFields.readMessage(in, RESPONSE_PENDING).getIsPromise());
+        return new ResponsePending(
+                HeaderFields.readMessage(in, RESPONSE_PENDING).getIsPromise());
     }
 }

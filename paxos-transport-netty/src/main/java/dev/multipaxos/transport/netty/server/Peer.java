@@ -46,7 +46,8 @@ public final class Peer implements PeerLink.Use {
         long queuedBytesMax = shared.options().peerOutboundBytesMax();
         long bulkBytesMax = Math.max(BULK_BYTES_MAX, Frame.wireBytes(frameBytesMax));
         ordinary = new PeerLink(shared, node, address, queuedBytesMax, activity, this);
-        longFrames = new AuxiliaryConnection(shared, node, address, Frame.LONG_HELLO, queuedBytesMax, this::isWanted, activity);
+        longFrames = new AuxiliaryConnection(
+                shared, node, address, Frame.LONG_HELLO, queuedBytesMax, this::isWanted, activity);
         bulk = new AuxiliaryConnection(shared, node, address, Frame.BULK_HELLO, bulkBytesMax, this::isWanted, activity);
     }
 
