@@ -133,8 +133,9 @@ final class AdminService implements AdminHandler {
             postpone(connection, asked);
             return;
         }
+        long timeoutNanos = TRANSFER_TIMEOUT_NANOS + leadership.leadershipTransfers().networkNanos();
         TransferLeadershipCall call =
-                new TransferLeadershipCall(requestBudget, asked.node(), clock.nowNanos() + TRANSFER_TIMEOUT_NANOS);
+                new TransferLeadershipCall(requestBudget, asked.node(), clock.nowNanos() + timeoutNanos);
         CompletableFuture<Void> unused = call.future().handle((leader, failure) -> {
             if (failure == null) {
                 sendResponse(connection, done(asked, leader, Bytes.EMPTY));

@@ -15,6 +15,7 @@ import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Driver;
@@ -101,6 +102,7 @@ public final class EventLoop {
     /** The components that the loop polls. */
     record Monitors(
             Leadership leadership,
+            LeaderFitness fitness,
             AdmissionControl admissionControl,
             FeatureLevelMonitor levels,
             MembershipMonitor members,
@@ -292,6 +294,7 @@ public final class EventLoop {
         leadership.retry();
         parts.divergenceDetector().sweep(nowNanos);
         parts.leaderCalls().retry(nowNanos);
+        monitors.fitness().sweep(nowNanos);
         monitors.changes().sweep(nowNanos);
         monitors.witnessSnapshots().sweep(nowNanos);
     }

@@ -41,7 +41,10 @@ import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.ApplyTimer;
 import dev.multipaxos.runtime.leadership.FastFailover;
+import dev.multipaxos.runtime.leadership.FitnessReports;
+import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
@@ -144,6 +147,8 @@ public final class GroupAssembly {
     private final TurnClock clock;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
+    private final FitnessReports fitnessReports;
+    private final LeaderFitness leaderFitness;
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
     private final FeedService feed;
@@ -223,8 +228,9 @@ public final class GroupAssembly {
         admission = new CommandAdmission<>(settings, execution, environment.isHosted(), this::valueBytesMax);
         SnapshotStore snapshotStore = snapshotStore();
         enableViews();
+        ApplyTimer applyTimer = new ApplyTimer(slots, time);
         apply = new Applier(
-                slots,
+                applyTimer,
                 new SnapshotRestorer(snapshotStore, identity.founding(), execution),
                 recoveredState.durable().executed(),
                 new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes),
@@ -268,6 +274,11 @@ public final class GroupAssembly {
         DivergenceDetector divergenceDetector = divergenceDetector(wiring);
         featureLevelUpgrade = newFeatureLevelUpgrade();
 
+        fitnessReports = new FitnessReports(
+                settings.timing(),
+                new FitnessReports.Parts(
+                        replica, outbox, handshake, connected, applyTimer, apply::finishedUpTo, storage::writingNanos),
+                clock);
         leadership = new Leadership(
                 node,
                 new Leadership.Parts(
@@ -287,7 +298,7 @@ public final class GroupAssembly {
                         featureLevelUpgrade,
                         listener,
                         meters,
-                        new LeadershipTransfers.Parts(replica, driver, outbox, handshake, addresses, connected)),
+                        new LeadershipTransfers.Parts(replica, driver, outbox, handshake, addresses, connected, fitnessReports)),
                 clock);
         admissionControl = new AdmissionControl(
                 settings,
@@ -302,8 +313,13 @@ public final class GroupAssembly {
                         snapshots,
                         listener,
                         environment,
+                        fitnessReports,
                         new PeerDiskStatus.Parts(outbox, handshake, connected)),
                 leadership,
+                clock);
+        leaderFitness = new LeaderFitness(
+                new LeaderFitness.Parts(replica, addresses, leadership, admissionControl::isBehind),
+                fitnessReports,
                 clock);
         FeatureLevelMonitor levelMonitor = new FeatureLevelMonitor(
                 node,
@@ -397,6 +413,7 @@ public final class GroupAssembly {
                         feed,
                         transfers,
                         divergenceDetector,
+                        leaderFitness,
                         levels),
                 leadership,
                 admissionControl,
@@ -422,7 +439,7 @@ public final class GroupAssembly {
                         snapshots,
                         transfers,
                         divergenceDetector,
-                        new FastFailover(driver, addresses, gate::connected, admissionControl.disks()),
+                        new FastFailover(driver, addresses, gate::connected, admissionControl.disks(), fitnessReports),
                         listener),
                 leadership,
                 admissionControl,
@@ -453,7 +470,7 @@ public final class GroupAssembly {
                         divergenceDetector,
                         featureLevelUpgrade),
                 new EventLoop.Monitors(
-                        leadership, admissionControl, levelMonitor, membershipMonitor, changes, witnessSnapshots),
+                        leadership, leaderFitness, admissionControl, levelMonitor, membershipMonitor, changes, witnessSnapshots),
                 frames,
                 events,
                 time,
@@ -861,6 +878,14 @@ public final class GroupAssembly {
 
     public AdmissionControl admissionControl() {
         return admissionControl;
+    }
+
+    public FitnessReports fitnessReports() {
+        return fitnessReports;
+    }
+
+    public LeaderFitness leaderFitness() {
+        return leaderFitness;
     }
 
     public MembershipMonitor membershipMonitor() {

@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.GroupConfig;
@@ -67,6 +68,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             FeedService feed,
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
+            LeaderFitness fitness,
             ClusterFeatureLevels levels) {}
 
     private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
@@ -125,7 +127,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         return requests;
     }
 
-    /** {@return when the last frame arrived} A probe does not count, because peers also probe a removed node. */
+    /** {@return when the last frame arrived} Probes and fitness reports do not count: removed nodes get them. */
     long lastFrameNanos() {
         return lastFrameNanos;
     }
@@ -260,7 +262,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
         int from = envelope.from();
         wasEdge = true;
-        wasProbe = controlMessage instanceof ControlMessage.Probe;
+        wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;
         if (!isAdmitted(envelope)) {
             return;
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
@@ -300,6 +302,8 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.storage().noteNow(parts.founding().record(), replica.promised());
         } else if (controlMessage instanceof ControlMessage.Addresses said) {
             parts.addresses().learnAll(said.contacts());
+        } else if (controlMessage instanceof ControlMessage.Fitness report) {
+            parts.fitness().onReport(from, report);
         } else if (controlMessage instanceof ControlMessage.DiskFull news) {
             admissionControl.disks().onReport(from, news);
         } else if (controlMessage instanceof ControlMessage.CopyDigest digest) {

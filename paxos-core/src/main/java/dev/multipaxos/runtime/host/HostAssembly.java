@@ -148,7 +148,7 @@ record HostAssembly(
     }
 
     LeaderBalancer.Parts forLeaderBalancer() {
-        return new LeaderBalancer.Parts(catalog, herald, self(), timing());
+        return new LeaderBalancer.Parts(catalog, herald, self(), timing(), catalogNode().assembly().fitnessReports());
     }
 
     Peers.Parts forPeers() {

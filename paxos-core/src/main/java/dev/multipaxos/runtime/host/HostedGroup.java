@@ -294,6 +294,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         GroupAssembly parts = node.assembly();
         WorkerPools pools = host.workerPools();
+        parts.fitnessReports().share(host.catalogNode().assembly().fitnessReports(), Placement::hostOf);
         storage = part;
         running = new RunningGroup(
                 loop,
@@ -448,6 +449,33 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             // only on ticks, so the group is woken and given ticks now.
             run.handOver(to.member());
             visit();
+        }
+    }
+
+    /** {@return false if another member is known to be clearly less fit to lead than this one} No message is sent. */
+    boolean mayOfferTo(Placement to) {
+        Open<S, C, R> member = open;
+        return member != null
+                && member.node()
+                        .assembly()
+                        .leaderFitness()
+                        .mayOfferTo(to.member(), to.host() == entry.preferred(), loop.nowNanos());
+    }
+
+    /** Like {@link #handOver}, but only if the other member turns out to be no less fit to lead than this one. */
+    void offerLeadership(Placement to) {
+        RunningGroup run = running;
+        if (run != null) {
+            run.offerLeadership(to.member(), to.host() == entry.preferred());
+            visit();
+        }
+    }
+
+    /** Schedules a visit if this member leads, and another member may be fitter. */
+    void checkFitness() {
+        RunningGroup run = running;
+        if (run != null) {
+            run.checkFitness();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -17,12 +18,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Transfers a group's leadership to a host that has less load, or to the group's preferred host. A host's load is the
  * sum of the weights of the groups that it leads, and a group's weight grows with its rate of slots. All groups are
- * examined once a second. Owned by the loop.
+ * examined once a second. No leadership goes to a host that is clearly slower than this one, and only a preference
+ * sends it to a host that is clearly farther from the group's quorum. Owned by the loop.
  */
 final class LeaderBalancer {
 
     /** The components of the host that this class uses. */
-    record Parts(Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing) {}
+    record Parts(Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing, FitnessReports fitness) {}
 
     private static final int TRANSFERS_MAX = 100;
 
@@ -111,6 +113,9 @@ final class LeaderBalancer {
             if (view.leader() == self) {
                 load += view.weight();
                 led.add(group);
+                if (view.isActive()) {
+                    group.checkFitness();
+                }
             } else if (group.running() != null && view.takeLeaderless(nowNanos, LEADERLESS_NANOS)) {
                 String name = group.entry().name();
                 host.herald().dispatch(listener -> listener.groupLeaderless(name));
@@ -139,8 +144,13 @@ final class LeaderBalancer {
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
             GroupEntry entry = group.entry();
+            List<Integer> fit = host.fitness()
+                    .fittestMachines(entry.staying().stream()
+                            .map(Placement::host)
+                            .filter(loads::containsKey)
+                            .toList());
             Placement successor = entry.staying().stream()
-                    .filter(one -> loads.containsKey(one.host()))
+                    .filter(one -> fit.contains(one.host()))
                     .min(Comparator.comparingLong(
                             one -> one.host() == entry.preferred() ? -1 : loads.getOrDefault(one.host(), 0L)))
                     .orElse(null);
@@ -171,27 +181,29 @@ final class LeaderBalancer {
     private boolean handOver(HostedGroup<?, ?, ?> group, Map<Integer, Long> loads, long nowNanos) {
         GroupEntry entry = group.entry();
         long weight = group.view().weight();
-        Placement successor = entry.isMoving() ? null : successor(entry, weight, loads);
+        Placement successor = entry.isMoving() ? null : successor(group, weight, loads);
         if (successor == null
                 || !group.view()
                         .takeHandOver(nowNanos, (entry.preferred() == 0 ? STAY_ELECTIONS : 1) * electionNanos)) {
             return false;
         }
-        group.handOver(successor);
+        group.offerLeadership(successor);
         loads.merge(successor.host(), weight, Long::sum);
         load -= weight;
         return true;
     }
 
-    private @Nullable Placement successor(GroupEntry entry, long weight, Map<Integer, Long> loads) {
+    private @Nullable Placement successor(HostedGroup<?, ?, ?> group, long weight, Map<Integer, Long> loads) {
+        GroupEntry entry = group.entry();
         if (entry.preferred() != 0) {
-            return loads.containsKey(entry.preferred()) ? entry.on(entry.preferred()) : null;
+            Placement preferred = loads.containsKey(entry.preferred()) ? entry.on(entry.preferred()) : null;
+            return preferred != null && group.mayOfferTo(preferred) ? preferred : null;
         }
         Placement successor = null;
         long lowest = Long.MAX_VALUE;
         for (Placement one : entry.placements()) {
             long other = loads.getOrDefault(one.host(), Long.MAX_VALUE);
-            if (other < lowest && other < MARGIN * load && other + weight <= load - weight) {
+            if (other < lowest && other < MARGIN * load && other + weight <= load - weight && group.mayOfferTo(one)) {
                 successor = one;
                 lowest = other;
             }

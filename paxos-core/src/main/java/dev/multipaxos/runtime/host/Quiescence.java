@@ -14,6 +14,8 @@ import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -256,22 +258,28 @@ final class Quiescence {
      * varies by group, so that the leaders are spread across the hosts.
      */
     private boolean isFirstCandidate() {
-        int first = 0;
-        long highest = Long.MIN_VALUE;
+        List<Integer> able = new ArrayList<>();
         for (Placement one : entry.placements()) {
             Peer peer = one.host() == self ? null : peers.get(one.host());
             if (peer != null && peer.isInTouch() && peer.lacksClaims()) {
                 return false;
             }
-            boolean can = isInTouch(one.member())
+            if (isInTouch(one.member())
                     && replica.register().isMember(one.member())
                     && !catalog.isWitness(one.host())
-                    && (peer == null ? peers.isAble() : peer.lastStatus().able());
-            long rank = one.host() == entry.preferred()
+                    && (peer == null ? peers.isAble() : peer.lastStatus().able())) {
+                able.add(one.member());
+            }
+        }
+        int first = 0;
+        long highest = Long.MIN_VALUE;
+        for (int member : node.fitnessReports().fittestMachines(able)) {
+            int host = Placement.hostOf(member);
+            long rank = host == entry.preferred()
                     ? Long.MAX_VALUE
-                    : new SplittableRandom((long) entry.id() << 32 | one.host()).nextLong();
-            if (can && rank >= highest) {
-                first = one.member();
+                    : new SplittableRandom((long) entry.id() << 32 | host).nextLong();
+            if (rank >= highest) {
+                first = member;
                 highest = rank;
             }
         }

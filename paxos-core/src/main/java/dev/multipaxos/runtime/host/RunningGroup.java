@@ -71,6 +71,7 @@ final class RunningGroup {
         this.place = owner.place();
         this.view = owner.view();
         this.isMoving = owner.entry().isMoving();
+        parts.leaderFitness().prefer(owner.entry().preferred() == owner.own().host());
     }
 
     /** {@return how long the state machine has been running without returning} Any thread may call this. */
@@ -90,6 +91,7 @@ final class RunningGroup {
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         isMoving = now.isMoving();
+        parts.leaderFitness().prefer(now.preferred() == owner.own().host());
         leavePath();
         quiescence.follow(now);
         loop.tickScheduler().wake(place);
@@ -135,6 +137,20 @@ final class RunningGroup {
         leavePath();
         node.handle(new Input.HandOver(member));
         loop.tickScheduler().wake(place);
+    }
+
+    /** Implements {@link HostedGroup#offerLeadership}. A visit must follow. */
+    void offerLeadership(int member, boolean isPreferred) {
+        leavePath();
+        parts.leaderFitness().offer(member, isPreferred, loop.nowNanos());
+        loop.tickScheduler().wake(place);
+    }
+
+    /** Implements {@link HostedGroup#checkFitness}. */
+    void checkFitness() {
+        if (parts.leaderFitness().needsSweep(loop.nowNanos())) {
+            loop.tickScheduler().wake(place);
+        }
     }
 
     /** Ends the group's work after its member has stopped. */
@@ -288,6 +304,9 @@ final class RunningGroup {
         }
         node.visit(!rests && quiescence.advise() ? loop.heartbeatTicks() : 0, slotsInFlightMax());
         afterTurn(false);
+        if (replica.isLeader() && (parts.leaderFitness().isStalled() || replica.isHandingOver())) {
+            loop.tickScheduler().wake(place); // Further commands must not excuse the group from its next visit.
+        }
         if (rests
                 && node.backlogBytes() == 0
                 && !replica.isExecutedInMemory()

@@ -35,6 +35,7 @@ public final class AdmissionControl {
             Snapshots snapshots,
             NodeListener listener,
             Environment environment,
+            FitnessReports fitness,
             PeerDiskStatus.Parts disks) {}
 
     /**
@@ -85,7 +86,7 @@ public final class AdmissionControl {
 
     /** {@return whether this node must not propose values now} */
     public boolean holdsProposals(long nowNanos) {
-        return isBehind() || parts.environment().isPaused(nowNanos);
+        return isBehind() || parts.environment().isPaused(nowNanos) || parts.fitness().holdsProposals();
     }
 
     /** {@return whether the disk is too full for more commands} */
@@ -120,6 +121,7 @@ public final class AdmissionControl {
         boolean mustLead = parts.replica().register().mustLead(self);
         boolean isHanging = parts.storage().writingNanos() >= hangNanos;
         boolean may = !isWitness && (mustLead || !(room.isShort() || (isHanging && isBehind())));
+        parts.fitness().allowToLead(may);
         handOver(!may || (isHanging && !mustLead));
         if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {
             mayLead = may;

@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -28,12 +29,14 @@ public final class FastFailover {
     private final AddressBook addresses;
     private final Supplier<Set<Integer>> connected;
     private final PeerDiskStatus disks;
+    private final FitnessReports fitness;
 
-    public FastFailover(Driver driver, AddressBook addresses, Supplier<Set<Integer>> connected, PeerDiskStatus disks) {
+    public FastFailover(Driver driver, AddressBook addresses, Supplier<Set<Integer>> connected, PeerDiskStatus disks, FitnessReports fitness) {
         this.driver = driver;
         this.addresses = addresses;
         this.connected = connected;
         this.disks = disks;
+        this.fitness = fitness;
     }
 
     /** Handles the report that a peer's process has ended. */
@@ -49,13 +52,15 @@ public final class FastFailover {
         driver.handle(new Input.LeaderLost(!hasCandidate && firstCandidate(replica) == replica.self()));
     }
 
-    /** Returns the member with the highest priority that is reachable and able to lead. The lowest id breaks a tie. */
+    /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */
     private int firstCandidate(Replica replica) {
         Set<Integer> reachable = connected.get();
-        return replica.register().members().nodes().stream()
+        List<Integer> able = replica.register().members().nodes().stream()
                 .filter(node -> node == replica.self() || reachable.contains(node))
                 .filter(node -> addresses.kind(node) != Contact.Kind.WITNESS)
                 .filter(node -> !disks.nodes().contains(node))
+                .toList();
+        return fitness.fittest(able).stream()
                 .max(Comparator.comparingInt(addresses::priority).thenComparing(Comparator.reverseOrder()))
                 .orElse(0);
     }

@@ -8,13 +8,13 @@ import dev.multipaxos.wire.Contact;
 
 /**
  * Asks the leader to transfer leadership to this node. This node sends the request when it has a higher priority than
- * the leader and has been able to lead for some time. The request comes from this node because no other node knows
- * whether this node can lead. Owned by the event loop.
+ * the leader and has been able to lead for some time. A node that hangs or is clearly slower than the leader does not
+ * ask, but a node that is farther from a quorum does. Owned by the event loop.
  */
 public final class LeaderPriority {
 
     /** The collaborators of this class. */
-    public record Parts(Replica replica, AddressBook addresses) {}
+    public record Parts(Replica replica, AddressBook addresses, FitnessReports fitness) {}
 
     /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
@@ -58,7 +58,7 @@ public final class LeaderPriority {
             leader = present;
             requestCount = 0;
             sinceNanos = nowNanos;
-        } else if (!isWanted() || !canLead()) {
+        } else if (!isWanted() || !canLead(nowNanos)) {
             sinceNanos = nowNanos;
         } else if (nowNanos - sinceNanos
                         >= Backoff.delay(initialDelayNanos, FACTOR_MAX * initialDelayNanos, requestCount)
@@ -75,10 +75,11 @@ public final class LeaderPriority {
                 && priority > parts.addresses().priority(leader);
     }
 
-    private boolean canLead() {
+    private boolean canLead(long nowNanos) {
         return admissionControl.mayLead()
                 && replica.register().members().contains(self)
                 && !replica.isRebuilding()
+                && !parts.fitness().isWorse(self, leader, nowNanos)
                 && replica.knownUpTo() - replica.chosenUpTo() <= lagMax;
     }
 }

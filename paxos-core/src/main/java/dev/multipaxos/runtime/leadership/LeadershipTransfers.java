@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -31,7 +32,8 @@ public final class LeadershipTransfers {
             Outbox outbox,
             Handshake handshake,
             AddressBook addresses,
-            Supplier<Set<Integer>> connected) {}
+            Supplier<Set<Integer>> connected,
+            FitnessReports fitness) {}
 
     /** A request from the local application. */
     private static final class LocalTransferRequest {
@@ -50,6 +52,12 @@ public final class LeadershipTransfers {
      */
     private record TransferRequester(int node, int to) {}
 
+    /** The request, the pending slots, the successor's promises and its first heartbeat each take a round trip. */
+    private static final int ROUND_TRIPS = 4;
+
+    /** With this limit, an operator's request is answered within its default timeout. */
+    private static final long NETWORK_NANOS_MAX = 4_000_000_000L;
+
     private final int self;
     private final Parts parts;
     private final Replica replica;
@@ -62,6 +70,16 @@ public final class LeadershipTransfers {
         this.parts = parts;
         this.replica = parts.replica();
         this.leadership = leadership;
+    }
+
+    /** {@return the time that a transfer may spend on the network, to be added to a wait} Any thread may call this. */
+    public static long networkNanos(PeerLinks links) {
+        return Math.min(ROUND_TRIPS * links.timeoutNanosMax(), NETWORK_NANOS_MAX);
+    }
+
+    /** {@return the time that a transfer of this group may spend on the network} */
+    public long networkNanos() {
+        return networkNanos(parts.outbox().links());
     }
 
     public void add(TransferLeadershipCall call) {
@@ -88,11 +106,26 @@ public final class LeadershipTransfers {
         return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.HandOver(self));
     }
 
-    /** Transfers this node's leadership to the most up-to-date member that can take over, if there is such a member. */
+    /** Transfers this node's leadership to the best member that can take over, if there is such a member. */
     void leave(List<Integer> full) {
-        List<Integer> cannot = new ArrayList<>(unable());
-        cannot.addAll(full);
-        parts.driver().handle(new Input.HandOver(0, cannot));
+        transferToOneOf(able().stream().filter(node -> !full.contains(node)).toList());
+    }
+
+    /**
+     * Transfers this node's leadership to the best of the given members. Fitness counts most, then priority, then the
+     * distance to a quorum. The protocol selects the most up-to-date of the remaining members.
+     */
+    void transferToOneOf(List<Integer> members) {
+        List<Integer> fit = parts.fitness().fittest(members);
+        int highest = fit.stream().mapToInt(parts.addresses()::priority).max().orElse(0);
+        List<Integer> best = parts.fitness()
+                .nearest(fit.stream()
+                        .filter(node -> parts.addresses().priority(node) == highest)
+                        .toList());
+        List<Integer> others = replica.register().members().nodes().stream()
+                .filter(node -> node != self && !best.contains(node))
+                .toList();
+        parts.driver().handle(new Input.HandOver(0, others));
     }
 
     /** Handles the leader's refusal of a transfer. */
@@ -166,6 +199,13 @@ public final class LeadershipTransfers {
                 + " library without leadership transfer";
     }
 
+    /** {@return the other members that can take over} */
+    List<Integer> able() {
+        return replica.register().members().nodes().stream()
+                .filter(node -> node != self && canTakeOver(node))
+                .toList();
+    }
+
     /** {@return the other members that cannot take over} */
     private List<Integer> unable() {
         return replica.register().members().nodes().stream()
@@ -179,7 +219,12 @@ public final class LeadershipTransfers {
             return "node " + to + " is not a member";
         }
         List<Integer> unable = unable();
-        parts.driver().handle(new Input.HandOver(to, unable));
+        if (to == 0) {
+            transferToOneOf(able());
+        } else {
+            parts.fitness().appoint(to);
+            parts.driver().handle(new Input.HandOver(to, unable));
+        }
         if (replica.isHandingOver()) {
             return null;
         }

@@ -90,7 +90,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.clock());
         this.leaderPriority = new LeaderPriority(
                 settings,
-                new LeaderPriority.Parts(replica, parts.addresses()),
+                new LeaderPriority.Parts(replica, parts.addresses(), parts.fitnessReports()),
                 parts.leadership(),
                 parts.admissionControl(),
                 now);

@@ -1,0 +1,108 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.wire.peer.ControlMessage.Fitness.Echo;
+
+/**
+ * Measures the distance to one peer, which is the shortest recent round trip of the fitness reports. Unlike a smoothed
+ * round trip, a minimum ignores pauses and brief queues. Owned by the event loop.
+ */
+final class DistanceTracker {
+    static final long UNKNOWN = Long.MAX_VALUE;
+
+    /** The distance covers between one and two spans of this many periods. */
+    private static final int RECENT_PERIODS = 6;
+
+    /** The link's usual distance covers between one and two spans of this many periods. */
+    private static final int USUAL_PERIODS = 1_200;
+
+    /** The minimum of the current and the previous span. */
+    private static final class Minimum {
+        private long currentNanos = UNKNOWN;
+        private long previousNanos = UNKNOWN;
+
+        void add(long nanos) {
+            currentNanos = Math.min(currentNanos, nanos);
+        }
+
+        void endSpan() {
+            previousNanos = currentNanos;
+            currentNanos = UNKNOWN;
+        }
+
+        long get() {
+            return Math.min(currentNanos, previousNanos);
+        }
+    }
+
+    private final Minimum recent = new Minimum();
+    private final Minimum usual = new Minimum();
+    private long periods;
+    private int silentPeriods;
+    private long echoedNanos; // The newest report of this process that the peer has confirmed.
+    private long peerSentNanos; // The peer's timestamp in its last report; 0 if there is none.
+    private long receivedNanos;
+    private long drainedSentNanos; // When the last report was sent on a drained link; 0 if never.
+    private long drainedNanos = UNKNOWN;
+
+    DistanceTracker(long nowNanos) {
+        echoedNanos = nowNanos - 1;
+    }
+
+    /** {@return the timestamps for a report that is sent now} */
+    Echo echo(long nowNanos) {
+        return new Echo(nowNanos | 1, peerSentNanos, peerSentNanos == 0 ? 0 : nowNanos - receivedNanos);
+    }
+
+    void onEcho(Echo echo, long nowNanos) {
+        peerSentNanos = echo.sentNanos();
+        receivedNanos = nowNanos;
+        long sentNanos = echo.echoedNanos();
+        if (sentNanos == 0 || sentNanos - echoedNanos <= 0 || sentNanos - (nowNanos | 1) > 0) {
+            return; // The echo is a repetition, or belongs to an earlier run of this process.
+        }
+        echoedNanos = sentNanos;
+        silentPeriods = 0;
+        long sample = Math.max(0, nowNanos - sentNanos - echo.heldNanos());
+        recent.add(sample);
+        usual.add(sample);
+        if (sentNanos == drainedSentNanos) {
+            drainedNanos = sample;
+        }
+    }
+
+    void onPeriod() {
+        periods++;
+        silentPeriods++;
+        if (periods % RECENT_PERIODS == 0) {
+            recent.endSpan();
+        }
+        if (periods % USUAL_PERIODS == 0) {
+            usual.endSpan();
+        }
+    }
+
+    /** Records that the report that is sent now finds no proposals in the link's queue. */
+    void onDrained(long nowNanos) {
+        drainedSentNanos = nowNanos | 1;
+        drainedNanos = UNKNOWN;
+    }
+
+    long recentNanos() {
+        return recent.get();
+    }
+
+    /** {@return the shortest round trip of the last minutes} */
+    long usualNanos() {
+        return usual.get();
+    }
+
+    /** {@return the round trip of the last report that was sent on a drained link} */
+    long drainedNanos() {
+        return drainedNanos;
+    }
+
+    /** {@return for how many of this process's periods the peer has confirmed no report} */
+    int silentPeriods() {
+        return silentPeriods;
+    }
+}

@@ -1,0 +1,308 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges fitness reports with the other members of a group, and tells which members are unfit to lead. A member that
+ * has its own connections sends a report to every peer once per period. The groups of a host share the host's
+ * measurements of disks and distances, and exchange reports only at their leader's request. Only liveness depends on
+ * this class. Owned by the event loop.
+ */
+public final class FitnessReports {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            Outbox outbox,
+            Handshake handshake,
+            Supplier<Set<Integer>> connected,
+            ApplyTimer timer,
+            LongSupplier executedUpTo,
+            LongSupplier writingNanos) {}
+
+    /** A report counts for this many windows. */
+    private static final int FRESH_WINDOWS = 2;
+
+    private record Received(Fitness report, long atNanos) {}
+
+    private final int self;
+    private final Parts parts;
+    private final Replica replica;
+    private final TurnClock clock;
+    private final FitnessRules rules;
+    private final ApplyGauge gauge;
+    private final Map<Integer, Received> received = new TreeMap<>();
+    private MachineMonitor machine;
+    private @Nullable IntUnaryOperator hostOf; // Null if this member has its own connections.
+    private boolean mayLead = true;
+    private long periodNanos; // The start of the current period.
+
+    public FitnessReports(Timing timing, Parts parts, TurnClock clock) {
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.self = replica.self();
+        this.clock = clock;
+        this.rules = FitnessRules.of(timing);
+        this.gauge = new ApplyGauge(parts.timer(), parts.executedUpTo(), replica, rules, clock.nowNanos());
+        this.machine = new MachineMonitor(rules, parts.writingNanos(), clock.nowNanos());
+        this.periodNanos = clock.nowNanos();
+        parts.timer().addTo(machine.applyNanos());
+    }
+
+    /** Makes a host's catalog measure the journal that all groups share. */
+    public void watchDisk(LongSupplier writingNanos) {
+        machine.watchDisk(writingNanos);
+    }
+
+    /** Makes a group use the measurements of its host's catalog. */
+    public void share(FitnessReports catalog, IntUnaryOperator hostOfMember) {
+        machine = catalog.machine;
+        hostOf = hostOfMember;
+        parts.timer().addTo(machine.applyNanos());
+    }
+
+    boolean isHosted() {
+        return hostOf != null;
+    }
+
+    int processOf(int member) {
+        return hostOf == null ? member : hostOf.applyAsInt(member);
+    }
+
+    FitnessRules rules() {
+        return rules;
+    }
+
+    MachineMonitor machine() {
+        return machine;
+    }
+
+    /** {@return whether the process must hold back its proposals, because it is measuring its links} */
+    public boolean holdsProposals() {
+        return machine.isDraining();
+    }
+
+    /** {@return how long the oldest slot that is chosen and not applied has waited} Any thread may call this. */
+    public long lagNanos() {
+        return gauge.lagNanos();
+    }
+
+    boolean isHeavy() {
+        return gauge.isHeavy();
+    }
+
+    long stallNanos() {
+        return gauge.stallNanos();
+    }
+
+    void allowToLead(boolean may) {
+        mayLead = may;
+    }
+
+    // ---- messages
+
+    /** Takes the periodic samples, and sends the reports that are due. */
+    void update(long nowNanos) {
+        gauge.update(machine.applyShare(), nowNanos);
+        if (isHosted()) {
+            return;
+        }
+        machine.sample(nowNanos);
+        if (machine.endDrain(nowNanos)) {
+            request();
+        } else if (nowNanos - periodNanos >= rules.periodNanos()) {
+            periodNanos = nowNanos;
+            Set<Integer> peers = peers();
+            received.keySet().retainAll(peers);
+            machine.beginPeriod(peers, nowNanos);
+            peers.forEach(peer -> send(peer, Purpose.INFORM));
+        }
+    }
+
+    /** Asks all other members for their reports. */
+    void request() {
+        sendToAll(Purpose.REQUEST);
+    }
+
+    void sendToAll(Purpose purpose) {
+        peers().forEach(peer -> send(peer, purpose));
+    }
+
+    /** Tells a member that an operator wants it to lead. */
+    void appoint(int member) {
+        if (peers().contains(member)) {
+            send(member, Purpose.APPOINT);
+        }
+    }
+
+    void onReport(int from, Fitness report) {
+        long nowNanos = clock.nowNanos();
+        received.put(from, new Received(report, nowNanos));
+        if (isHosted()) {
+            received.keySet().retainAll(parts.connected().get());
+        } else {
+            machine.onReport(from, report, nowNanos);
+        }
+        if (report.purpose().wantsResponse()) {
+            gauge.update(machine.applyShare(), nowNanos);
+            send(from, Purpose.INFORM);
+        }
+    }
+
+    private void send(int to, Purpose purpose) {
+        long nowNanos = clock.nowNanos();
+        parts.outbox()
+                .send(
+                        to,
+                        new Fitness(
+                                purpose,
+                                mayLead && !replica.isRebuilding(),
+                                gauge.report(),
+                                isHosted() ? Fitness.Machine.UNKNOWN : machine.own(),
+                                isHosted()
+                                        ? Fitness.Echo.NONE
+                                        : machine.link(to, nowNanos).echo(nowNanos)));
+    }
+
+    /** {@return the connected members that read reports} */
+    private Set<Integer> peers() {
+        Set<Integer> peers = new TreeSet<>();
+        for (int peer : parts.connected().get()) {
+            if (peer != self && replica.register().isMember(peer) && reports(peer)) {
+                peers.add(peer);
+            }
+        }
+        return peers;
+    }
+
+    /** {@return whether a member's library version exchanges reports} */
+    boolean reports(int member) {
+        return parts.handshake().levels(member).covers(FeatureLevels.FLOW);
+    }
+
+    // ---- what is known
+
+    /** {@return a member's last report if it is recent, otherwise null} */
+    @Nullable
+    Fitness recent(int member, long nowNanos) {
+        Received last = received.get(member);
+        return last != null && nowNanos - last.atNanos() < FRESH_WINDOWS * rules.windowNanos() ? last.report() : null;
+    }
+
+    Candidate own() {
+        return candidate(self, mayLead && !replica.isRebuilding(), gauge.report(), machine.own());
+    }
+
+    /**
+     * Returns what is known about a member, or null if nothing is. On a host, a member without a recent report is
+     * assumed to have a healthy state machine.
+     */
+    @Nullable
+    Candidate of(int member, long nowNanos) {
+        if (member == self) {
+            return own();
+        }
+        Fitness.Machine measured = machine.of(processOf(member));
+        Fitness report = recent(member, nowNanos);
+        if (measured == null || (report == null && !isHosted())) {
+            return null;
+        }
+        return report == null
+                ? candidate(member, true, Fitness.Apply.UNKNOWN, measured)
+                : candidate(member, report.mayLead(), report.apply(), measured);
+    }
+
+    private Candidate candidate(int member, boolean may, Fitness.Apply apply, Fitness.Machine measured) {
+        long quorumNanos = quorumNanos(
+                member, process -> measured.distanceNanos().getOrDefault(process, DistanceTracker.UNKNOWN));
+        return new Candidate(member, may, apply, measured, quorumNanos);
+    }
+
+    long quorumNanos(int member, IntToLongFunction distanceToProcess) {
+        return FitnessRules.quorumNanos(
+                replica.register().members(), member, other -> distanceToProcess.applyAsLong(processOf(other)));
+    }
+
+    List<Candidate> of(List<Integer> members, long nowNanos) {
+        return members.stream()
+                .map(member -> of(member, nowNanos))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /**
+     * Narrows a choice of leaders to the members that may lead, do not hang or lag, and are not clearly slower than
+     * another of them. If that leaves nobody, the choice stays as it is. An unknown member counts as fit.
+     */
+    public List<Integer> fittest(List<Integer> members) {
+        return fittest(members, of(members, clock.nowNanos()));
+    }
+
+    /**
+     * Like {@link #fittest}, but considers only the disks. The members of a host's group agree on this result, although
+     * they have not exchanged reports.
+     */
+    public List<Integer> fittestMachines(List<Integer> members) {
+        List<Candidate> known = new ArrayList<>();
+        for (int member : members) {
+            Fitness.Machine measured = member == self ? machine.own() : machine.of(processOf(member));
+            if (measured != null) {
+                known.add(new Candidate(member, true, Fitness.Apply.UNKNOWN, measured, DistanceTracker.UNKNOWN));
+            }
+        }
+        return fittest(members, known);
+    }
+
+    private List<Integer> fittest(List<Integer> members, List<Candidate> known) {
+        List<Integer> fit = new ArrayList<>(members);
+        for (Candidate one : known) {
+            if (!rules.isReady(one)
+                    || known.stream().anyMatch(other -> rules.isReady(other) && FitnessRules.isSlower(one, other))) {
+                fit.remove(Integer.valueOf(one.member()));
+            }
+        }
+        return fit.isEmpty() ? members : fit;
+    }
+
+    /** Narrows a choice of leaders to the members that are not clearly farther from a quorum than another of them. */
+    public List<Integer> nearest(List<Integer> members) {
+        List<Candidate> known = of(members, clock.nowNanos());
+        List<Integer> near = new ArrayList<>(members);
+        for (Candidate one : known) {
+            if (known.stream().anyMatch(other -> other.mayLead() && FitnessRules.isFarther(one, other))) {
+                near.remove(Integer.valueOf(one.member()));
+            }
+        }
+        return near;
+    }
+
+    /** {@return whether one member is known to be clearly worse than another, apart from its distance} */
+    boolean isWorse(int member, int than, long nowNanos) {
+        Candidate one = of(member, nowNanos);
+        Candidate other = of(than, nowNanos);
+        return one != null
+                && other != null
+                && !rules.hangs(other)
+                && (FitnessRules.isSlower(one, other) || (!rules.isReady(one) && rules.isReady(other)));
+    }
+}

@@ -1,0 +1,330 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.Slowdown;
+import dev.multipaxos.Slowdown.Cause;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Makes a leader transfer its leadership to a member that is clearly better ({@code docs/decisions/0080}). A leader
+ * that hangs leaves after one window. A leader that is slow or distant leaves once the same member has been better in
+ * several consecutive windows. The leader never steps down without a successor. Owned by the event loop.
+ */
+public final class LeaderFitness {
+
+    /**
+     * The collaborators of this class.
+     *
+     * @param isBehind whether a backlog keeps this member from accepting values
+     */
+    public record Parts(Replica replica, AddressBook addresses, Leadership leadership, BooleanSupplier isBehind) {}
+
+    private static final Logger LOG = NodeLog.of(LeaderFitness.class);
+
+    /** The number of consecutive windows in which another member must be better. */
+    private static final int PERSISTENT_WINDOWS = 4;
+
+    /** A member that an operator has appointed does not leave because of its distance for this long. */
+    private static final long APPOINTED_NANOS = 600_000_000_000L;
+
+    /** An appointment or an offer lapses unless it takes effect within this many windows. */
+    private static final int PENDING_WINDOWS = 5;
+
+    private record Comparison(Cause cause, int better) {}
+
+    private final int self;
+    private final Parts parts;
+    private final Replica replica;
+    private final FitnessReports reports;
+    private final FitnessRules rules;
+    private final TurnClock clock;
+    private final TransferRateLimit transfers; // Counts the transfers of all members, in case slowness follows the role.
+    private final TransferRateLimit hangTransfers; // Counts only this member's attempts.
+    private Consumer<Slowdown> findings = finding -> {};
+
+    private long checkedNanos;
+    private long requestedNanos;
+    private long overtakenNanos; // For how long another member has been past the slot at which this member is stuck.
+
+    private long comparedNanos;
+    private @Nullable Comparison comparison;
+    private int windows; // The number of consecutive windows with the same comparison.
+
+    private boolean isPreferred;
+    private boolean isAppointed;
+    private long appointedNanos;
+
+    private int offeredTo; // 0 if no offer awaits a report.
+    private boolean offerIgnoresDistance;
+    private long offeredNanos;
+
+    public LeaderFitness(Parts parts, FitnessReports reports, TurnClock clock) {
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.self = replica.self();
+        this.reports = reports;
+        this.rules = reports.rules();
+        this.clock = clock;
+        this.transfers = new TransferRateLimit(6 * rules.windowNanos(), 600 * rules.windowNanos());
+        this.hangTransfers = new TransferRateLimit(rules.windowNanos(), 8 * rules.windowNanos());
+        this.checkedNanos = clock.nowNanos();
+        this.comparedNanos = checkedNanos;
+        this.requestedNanos = checkedNanos - PENDING_WINDOWS * rules.windowNanos();
+    }
+
+    /** Passes on what a host's group finds out about the state machines of its members. */
+    public void reportTo(Consumer<Slowdown> consumer) {
+        findings = consumer;
+    }
+
+    /** Sets whether this member is its group's preferred leader, which outranks distance as a priority does. */
+    public void prefer(boolean preferred) {
+        isPreferred = preferred;
+    }
+
+    public void onReport(int from, Fitness report) {
+        long nowNanos = clock.nowNanos();
+        reports.onReport(from, report);
+        if (report.purpose().transfers() > 0) {
+            transfers.adopt(report.purpose().transfers(), nowNanos);
+        }
+        if (report.purpose().appoints()) {
+            isAppointed = true;
+            appointedNanos = nowNanos;
+        }
+        if (from == offeredTo) {
+            offeredTo = 0;
+            if (nowNanos - offeredNanos < PENDING_WINDOWS * rules.windowNanos()) {
+                completeOffer(from, nowNanos);
+            }
+        }
+    }
+
+    /** Samples the member, and starts a transfer if one is due. Called periodically while the group is awake. */
+    public void sweep(long nowNanos) {
+        reports.update(nowNanos);
+        long elapsedNanos = Math.min(nowNanos - checkedNanos, rules.periodNanos());
+        checkedNanos = nowNanos;
+        long validNanos = replica.isLeader() ? APPOINTED_NANOS : PENDING_WINDOWS * rules.windowNanos();
+        isAppointed &= nowNanos - appointedNanos < validNanos;
+        if (!replica.isLeader()) {
+            overtakenNanos = 0;
+            comparison = null;
+        } else if (!replica.isHandingOver() && !leavesBecauseOfHang(elapsedNanos, nowNanos)) {
+            compare(nowNanos);
+            leaveIfWorse(nowNanos);
+        }
+    }
+
+    /**
+     * Returns whether {@link #sweep} has work to do. A host calls this once per window for each active group that it
+     * leads, because it does not visit a group that makes progress. This method sends no message.
+     */
+    public boolean needsSweep(long nowNanos) {
+        if (!replica.isLeader()) {
+            return false;
+        }
+        reports.update(nowNanos);
+        compare(nowNanos);
+        return isStalled()
+                || wantsReports(nowNanos)
+                || (isPersistent() && transfers.allows(nowNanos) && isConfirmed(nowNanos));
+    }
+
+    /** {@return whether the state machine has stalled, so that a leader must stay awake} */
+    public boolean isStalled() {
+        return reports.stallNanos() >= rules.periodNanos();
+    }
+
+    // ---- hangs
+
+    private boolean leavesBecauseOfHang(long elapsedNanos, long nowNanos) {
+        // A leader can do without its disk until its unwritten records fill the memory.
+        boolean diskBlocks = reports.machine().own().diskStallNanos() >= rules.periodNanos()
+                && (parts.isBehind().getAsBoolean() || replica.openSlots() == 0);
+        if (!isStalled() && !diskBlocks) {
+            overtakenNanos = 0;
+            return false;
+        }
+        if (reports.isHosted() && nowNanos - requestedNanos >= rules.periodNanos()) {
+            request(nowNanos);
+        }
+        Candidate own = reports.own();
+        List<Candidate> others = successors(nowNanos).stream()
+                .filter(other -> other.mayLead() && !rules.hangs(other))
+                .filter(other -> reports.recent(other.member(), nowNanos) != null)
+                .toList();
+        boolean isOvertaken = others.stream()
+                .anyMatch(other -> other.apply().executedUpTo() > own.apply().executedUpTo());
+        overtakenNanos = isOvertaken ? overtakenNanos + elapsedNanos : 0;
+        Cause cause = diskBlocks && rules.diskHangs(own) ? Cause.DISK_HANGS : Cause.APPLY_HANGS;
+        List<Integer> better = others.stream()
+                .filter(other -> cause == Cause.DISK_HANGS
+                        ? rules.isReady(other)
+                        : overtakenNanos >= 2 * rules.periodNanos() && rules.applyHangs(own, other))
+                .map(Candidate::member)
+                .toList();
+        if (better.isEmpty() || !hangTransfers.allows(nowNanos)) {
+            return false;
+        }
+        hangTransfers.count(nowNanos);
+        transfer(SlowdownText.hang(reports, cause, own), better);
+        return true;
+    }
+
+    // ---- slowness and distance
+
+    private void compare(long nowNanos) {
+        long sinceNanos = nowNanos - comparedNanos;
+        if (sinceNanos < rules.windowNanos() - rules.periodNanos() / 2) {
+            return;
+        }
+        comparedNanos = nowNanos;
+        Candidate own = reports.own();
+        if (!FitnessRules.mayBeWorse(own)) {
+            comparison = null;
+            return;
+        }
+        List<Comparison> all = successors(nowNanos).stream()
+                .sorted(Comparator.comparingLong(Candidate::quorumNanos))
+                .flatMap(other -> List.of(Cause.APPLY_SLOW, Cause.DISK_SLOW, Cause.LEADER_DISTANT).stream()
+                        .filter(cause -> isBetter(other, own, cause))
+                        .map(cause -> new Comparison(cause, other.member())))
+                .toList();
+        if (comparison != null && all.contains(comparison) && sinceNanos < 3 * rules.windowNanos()) {
+            windows++;
+        } else {
+            comparison = all.isEmpty() ? null : all.get(0);
+            windows = 1;
+        }
+    }
+
+    /** {@return whether another member is clearly better in one respect, and clearly worse in none} */
+    private boolean isBetter(Candidate other, Candidate own, Cause cause) {
+        if (!rules.isReady(other) || FitnessRules.isSlower(other, own) || FitnessRules.isFarther(other, own)) {
+            return false;
+        }
+        return switch (cause) {
+            case APPLY_SLOW -> FitnessRules.appliesSlower(own, other);
+            case DISK_SLOW -> FitnessRules.writesSlower(own, other);
+            default ->
+                FitnessRules.isFarther(own, other)
+                        && !isAppointed
+                        && !isPreferred
+                        && parts.addresses().priority(other.member())
+                                >= parts.addresses().priority(self);
+        };
+    }
+
+    private boolean isPersistent() {
+        return comparison != null && windows >= PERSISTENT_WINDOWS;
+    }
+
+    /** {@return whether a distance remains once the links are drained} Starts to drain them if necessary. */
+    private boolean isConfirmed(long nowNanos) {
+        if (comparison == null || comparison.cause() != Cause.LEADER_DISTANT) {
+            return true;
+        }
+        MachineMonitor machine = reports.machine();
+        machine.drain(reports.own().quorumNanos(), nowNanos);
+        long drainedNanos = reports.quorumNanos(self, peer -> machine.drainedNanos(peer, nowNanos));
+        Candidate other = reports.of(comparison.better(), nowNanos);
+        return other != null && FitnessRules.isFarther(drainedNanos, other.quorumNanos());
+    }
+
+    /** On a host, only requested reports can show that another state machine is faster. */
+    private boolean wantsReports(long nowNanos) {
+        long pauseNanos = comparison == null ? PENDING_WINDOWS * rules.windowNanos() : 2 * rules.periodNanos();
+        return reports.isHosted() && nowNanos - requestedNanos >= pauseNanos && reports.isHeavy();
+    }
+
+    private void leaveIfWorse(long nowNanos) {
+        if (wantsReports(nowNanos)) {
+            request(nowNanos);
+        }
+        Comparison found = comparison;
+        if (found == null || !isPersistent() || !transfers.allows(nowNanos) || !isConfirmed(nowNanos)) {
+            return;
+        }
+        Candidate own = reports.own();
+        Candidate other = reports.of(found.better(), nowNanos);
+        if (other == null || !isBetter(other, own, found.cause())) {
+            comparison = null;
+        } else if (reports.recent(found.better(), nowNanos) != null) {
+            List<Integer> better = successors(nowNanos).stream()
+                    .filter(one -> isBetter(one, own, found.cause()) && reports.recent(one.member(), nowNanos) != null)
+                    .map(Candidate::member)
+                    .toList();
+            reports.sendToAll(new Fitness.Purpose(false, false, transfers.count(nowNanos)));
+            transfer(SlowdownText.worse(reports, found.cause(), own, other), better);
+        } else if (nowNanos - requestedNanos >= rules.periodNanos()) {
+            request(nowNanos);
+        }
+    }
+
+    // ---- transfers
+
+    private void request(long nowNanos) {
+        requestedNanos = nowNanos;
+        reports.request();
+    }
+
+    private List<Candidate> successors(long nowNanos) {
+        return reports.of(parts.leadership().leadershipTransfers().able(), nowNanos);
+    }
+
+    private void transfer(Slowdown why, List<Integer> better) {
+        comparison = null;
+        findings.accept(why);
+        LOG.warn("node {} transfers its leadership: {}", reports.processOf(self), why.detail());
+        parts.leadership().leadershipTransfers().transferToOneOf(better);
+    }
+
+    /**
+     * Transfers the leadership to a member, unless that member turns out to be clearly worse than this one. The member
+     * is asked for its report first.
+     *
+     * @param ignoresDistance whether the member may be farther from a quorum
+     */
+    public void offer(int member, boolean ignoresDistance, long nowNanos) {
+        offerIgnoresDistance = ignoresDistance;
+        if (reports.reports(member)) {
+            offeredTo = member;
+            offeredNanos = nowNanos;
+            request(nowNanos);
+        } else {
+            completeOffer(member, nowNanos);
+        }
+    }
+
+    private void completeOffer(int member, long nowNanos) {
+        reports.update(nowNanos);
+        Candidate own = reports.own();
+        Candidate other = reports.of(member, nowNanos);
+        if (other != null && FitnessRules.appliesSlower(other, own)) {
+            findings.accept(SlowdownText.worse(reports, Cause.APPLY_SLOW, other, own));
+        } else if (mayOfferTo(member, offerIgnoresDistance, nowNanos)) {
+            parts.leadership().leadershipTransfers().transferToOneOf(List.of(member));
+        }
+    }
+
+    /** {@return false if a member is known to be clearly worse than this one} */
+    public boolean mayOfferTo(int member, boolean ignoresDistance, long nowNanos) {
+        Candidate own = reports.own();
+        Candidate other = reports.of(member, nowNanos);
+        return other == null
+                || (rules.isReady(other)
+                        && !FitnessRules.isSlower(other, own)
+                        && (ignoresDistance || !FitnessRules.isFarther(other, own)));
+    }
+}

@@ -1,0 +1,154 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the part of a member's fitness that all groups of a process share: the disk, the distances to the other
+ * processes, and the load of the apply threads. Also holds the same measurements of the other processes. Owned by the
+ * event loop.
+ *
+ * <p>A leader's own proposals can fill its links, which then look long, and would look just as long to its successor.
+ * Before a leader gives up for distance, the process therefore <i>drains</i> its links: it holds back proposals for one
+ * round trip, and then measures again.
+ */
+final class MachineMonitor {
+    /** The links are drained at most once in this many windows. The result is valid for as long. */
+    private static final int DRAIN_WINDOWS = 10;
+
+    /** The longest pause for draining, in windows. */
+    private static final int DRAIN_WINDOWS_MAX = 2;
+
+    private final FitnessRules rules;
+    private final Map<Integer, DistanceTracker> links = new TreeMap<>();
+    private final Map<Integer, Fitness.Machine> peers = new TreeMap<>();
+    private final LongAdder applyNanos = new LongAdder();
+    private LongSupplier writingNanos;
+    private Fitness.Machine own = Fitness.Machine.UNKNOWN; // As of the last period, which is what the peers know.
+
+    private long sampledNanos;
+    private long diskStallNanos;
+    private long windowNanos; // The start of the current window.
+    private long writingSumNanos;
+    private int samples;
+    private long diskDelayNanos;
+    private double applyShare;
+
+    private boolean isDraining;
+    private long drainedNanos; // When the last drain ended, or when the current one ends.
+
+    MachineMonitor(FitnessRules rules, LongSupplier writingNanos, long nowNanos) {
+        this.rules = rules;
+        this.writingNanos = writingNanos;
+        this.sampledNanos = nowNanos;
+        this.windowNanos = nowNanos;
+        this.drainedNanos = nowNanos - DRAIN_WINDOWS * rules.windowNanos();
+    }
+
+    /** Replaces the source of the duration of the write in progress. */
+    void watchDisk(LongSupplier writing) {
+        writingNanos = writing;
+    }
+
+    /** Samples the disk. Called at a regular interval that is much shorter than a period. */
+    void sample(long nowNanos) {
+        long writing = writingNanos.getAsLong();
+        diskStallNanos = Math.min(writing, diskStallNanos + Math.min(nowNanos - sampledNanos, rules.periodNanos()));
+        sampledNanos = nowNanos;
+        writingSumNanos += diskStallNanos;
+        samples++;
+        if (nowNanos - windowNanos >= rules.windowNanos()) {
+            diskDelayNanos = 2 * writingSumNanos / samples; // On average, a sample finds a write half done.
+            applyShare = (double) applyNanos.sumThenReset() / (nowNanos - windowNanos);
+            writingSumNanos = 0;
+            samples = 0;
+            windowNanos = nowNanos;
+        }
+    }
+
+    /** Begins a period, and forgets the processes that are not among the given peers. */
+    void beginPeriod(Set<Integer> connected, long nowNanos) {
+        links.keySet().retainAll(connected);
+        peers.keySet().retainAll(connected);
+        Map<Integer, Long> distances = new TreeMap<>();
+        for (int peer : connected) {
+            DistanceTracker link = link(peer, nowNanos);
+            link.onPeriod();
+            if (link.recentNanos() != DistanceTracker.UNKNOWN) {
+                distances.put(peer, link.recentNanos());
+            }
+        }
+        own = new Fitness.Machine(diskDelayNanos, diskStallNanos, distances);
+    }
+
+    DistanceTracker link(int peer, long nowNanos) {
+        return links.computeIfAbsent(peer, any -> new DistanceTracker(nowNanos));
+    }
+
+    Map<Integer, DistanceTracker> links() {
+        return Collections.unmodifiableMap(links);
+    }
+
+    void onReport(int peer, Fitness report, long nowNanos) {
+        link(peer, nowNanos).onEcho(report.echo(), nowNanos);
+        peers.put(peer, report.machine());
+    }
+
+    Fitness.Machine own() {
+        return own;
+    }
+
+    /** {@return a peer's measurements; null if it has sent none, or no longer confirms this process's reports} */
+    Fitness.@Nullable Machine of(int peer) {
+        return own.distanceNanos().containsKey(peer) ? peers.get(peer) : null;
+    }
+
+    LongAdder applyNanos() {
+        return applyNanos;
+    }
+
+    /** {@return the share of one thread that the state machines spent on expensive commands in the last window} */
+    double applyShare() {
+        return applyShare;
+    }
+
+    // ---- draining
+
+    /** Starts to drain the links, unless that was done recently. */
+    void drain(long roundTripNanos, long nowNanos) {
+        if (!isDraining
+                && nowNanos - drainedNanos >= DRAIN_WINDOWS * rules.windowNanos()
+                && roundTripNanos <= DRAIN_WINDOWS_MAX * rules.windowNanos()) {
+            isDraining = true;
+            drainedNanos = nowNanos + roundTripNanos;
+        }
+    }
+
+    boolean isDraining() {
+        return isDraining;
+    }
+
+    /** Ends a drain if that is due. If the result is true, the caller must request reports before it proposes again. */
+    boolean endDrain(long nowNanos) {
+        if (!isDraining || nowNanos - drainedNanos < 0) {
+            return false;
+        }
+        isDraining = false;
+        links.values().forEach(link -> link.onDrained(nowNanos));
+        return true;
+    }
+
+    /** {@return the distance to a peer after the last drain, if that drain is recent} */
+    long drainedNanos(int peer, long nowNanos) {
+        DistanceTracker link = links.get(peer);
+        return link == null || isDraining || nowNanos - drainedNanos >= DRAIN_WINDOWS * rules.windowNanos()
+                ? DistanceTracker.UNKNOWN
+                : link.drainedNanos();
+    }
+}

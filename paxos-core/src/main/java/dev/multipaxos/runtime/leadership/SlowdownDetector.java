@@ -1,0 +1,234 @@
+package dev.multipaxos.runtime.leadership;
+
+import static dev.multipaxos.runtime.leadership.SlowdownText.time;
+
+import dev.multipaxos.Slowdown;
+import dev.multipaxos.Slowdown.Cause;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+
+/**
+ * Derives the slowdowns and the lags of all members from their fitness reports, for the status of a node or a host. So
+ * every member can name a member that hangs. Owned by the event loop, except for {@link #view}.
+ */
+public final class SlowdownDetector {
+
+    /** The results that are published to other threads. */
+    public record View(List<Slowdown> slowdowns, Map<Integer, Duration> lags) {
+        public static final View NONE = new View(List.of(), Map.of());
+    }
+
+    /** A comparison between members is reported once it has held for this many windows. */
+    private static final int PERSISTENT_WINDOWS = 3;
+
+    /** A hang or a silence is reported after this many windows. */
+    private static final int HANG_WINDOWS = 2;
+
+    /** An event, such as a rejection, stays visible for this many windows, so that a periodic check can see it. */
+    private static final int EVENT_WINDOWS = 5;
+
+    /** A host's groups compare their state machines rarely, so such a finding stays for this many windows. */
+    private static final int GROUP_FINDING_WINDOWS = 30;
+
+    private static final long LAG_NANOS = 10_000_000_000L;
+
+    /** A link is slow if its distance exceeds twice the usual distance by this much. */
+    private static final long SLOW_LINK_NANOS = 50_000_000;
+
+    private record Key(int member, Cause cause) {
+        static final Comparator<Key> ORDER =
+                Comparator.comparingInt(Key::member).thenComparing(Key::cause);
+    }
+
+    /** A slowdown that is visible from the first time, for as long as it is renewed before the second time. */
+    private record Finding(Slowdown slowdown, long fromNanos, long untilNanos) {}
+
+    private final int self;
+    private final Replica replica;
+    private final AddressBook addresses;
+    private final FitnessReports reports;
+    private final FitnessRules rules;
+    private final Map<Key, Finding> findings = new TreeMap<>(Key.ORDER);
+    private final Map<Integer, LagTracker> peerLags = new TreeMap<>();
+    private final Map<Integer, Fitness.Apply> lastApplies = new TreeMap<>();
+    private LongSupplier rejections;
+    private long rejected;
+    private long nowNanos;
+    private volatile View view = View.NONE;
+
+    /**
+     * Creates the detector.
+     *
+     * @param rejections supplies the number of requests that the process has rejected because of overload
+     */
+    public SlowdownDetector(
+            Replica replica, AddressBook addresses, FitnessReports reports, LongSupplier rejections, long nowNanos) {
+        this.self = replica.self();
+        this.replica = replica;
+        this.addresses = addresses;
+        this.reports = reports;
+        this.rules = reports.rules();
+        this.rejections = rejections;
+        this.nowNanos = nowNanos;
+    }
+
+    /** Makes a host's catalog count the rejections of all groups. */
+    public void watchRejections(LongSupplier total) {
+        rejections = total;
+    }
+
+    /** {@return the latest results} Any thread may call this. */
+    public View view() {
+        return view;
+    }
+
+    /** Adds what one of a host's groups has found. The host reports a group that hangs in another way. */
+    public void onGroupFinding(Slowdown slowdown) {
+        if (slowdown.cause() == Cause.APPLY_SLOW) {
+            add(slowdown, 0, GROUP_FINDING_WINDOWS * rules.windowNanos());
+        }
+    }
+
+    /** Updates the results once per period. */
+    public void sweep(long now) {
+        if (now - nowNanos < rules.periodNanos()) {
+            return;
+        }
+        nowNanos = now;
+        List<Integer> members = List.copyOf(replica.register().members().nodes());
+        List<Candidate> known = reports.of(members, now);
+        known.forEach(one -> checkMember(one, known));
+        reports.machine().links().forEach(this::checkLink);
+        checkLeader(known);
+        checkLoad();
+        Map<Integer, Duration> lags = lags(members);
+        findings.values().removeIf(finding -> now - finding.untilNanos() > 0);
+        List<Slowdown> visible = new ArrayList<>();
+        for (Finding finding : findings.values()) {
+            if (now - finding.fromNanos() >= 0) {
+                visible.add(finding.slowdown());
+            }
+        }
+        lags.forEach((member, lag) -> {
+            if (lag.toNanos() >= LAG_NANOS
+                    && reports.recent(member, now) != null
+                    && visible.stream().noneMatch(slowdown -> slowdown.member() == member)) {
+                visible.add(new Slowdown(
+                        member, Cause.LAGS, "member " + member + " is " + time(lag.toNanos()) + " behind"));
+            }
+        });
+        view = new View(List.copyOf(visible), lags);
+    }
+
+    private void add(Slowdown slowdown, int afterWindows, long forNanos) {
+        Key key = new Key(slowdown.member(), slowdown.cause());
+        Finding before = findings.get(key);
+        long fromNanos = before == null ? nowNanos + afterWindows * rules.windowNanos() : before.fromNanos();
+        findings.put(key, new Finding(slowdown, fromNanos, nowNanos + forNanos));
+    }
+
+    private void checkMember(Candidate one, List<Candidate> all) {
+        if (rules.diskHangs(one)) {
+            add(SlowdownText.hang(reports, Cause.DISK_HANGS, one), HANG_WINDOWS - 1, 0);
+        } else {
+            compare(Cause.DISK_SLOW, one, all, FitnessRules::writesSlower);
+        }
+        List<Candidate> applying = all.stream().filter(this::hasStateMachine).toList();
+        if (applying.stream().anyMatch(other -> rules.applyHangs(one, other))) {
+            add(SlowdownText.hang(reports, Cause.APPLY_HANGS, one), HANG_WINDOWS - 1, 0);
+        } else {
+            compare(Cause.APPLY_SLOW, one, applying, FitnessRules::appliesSlower);
+        }
+    }
+
+    private boolean hasStateMachine(Candidate one) {
+        return addresses.kind(one.member()) != Contact.Kind.WITNESS;
+    }
+
+    private void compare(Cause cause, Candidate one, List<Candidate> all, BiPredicate<Candidate, Candidate> isWorse) {
+        all.stream()
+                .filter(other -> isWorse.test(one, other))
+                .findFirst()
+                .ifPresent(other -> add(SlowdownText.worse(reports, cause, one, other), PERSISTENT_WINDOWS, 0));
+    }
+
+    private void checkLink(int peer, DistanceTracker link) {
+        long silentNanos = link.silentPeriods() * rules.periodNanos();
+        if (silentNanos >= HANG_WINDOWS * rules.windowNanos()) {
+            String detail = "member " + peer + " is connected, but has not responded for " + time(silentNanos);
+            add(new Slowdown(peer, Cause.LINK_SILENT, detail), 0, 0);
+        } else if (link.recentNanos() != DistanceTracker.UNKNOWN
+                && link.recentNanos() >= 2 * link.usualNanos() + SLOW_LINK_NANOS) {
+            String detail = "the round trip to member " + peer + " has risen from " + time(link.usualNanos()) + " to "
+                    + time(link.recentNanos());
+            add(new Slowdown(peer, Cause.LINK_SLOW, detail), PERSISTENT_WINDOWS, 0);
+        }
+    }
+
+    /** If the link to the leader has become slow, that explains the leader's distance, and may be due to load. */
+    private void checkLeader(List<Candidate> all) {
+        int leader = replica.leader();
+        boolean isExplained = findings.keySet().stream()
+                .anyMatch(key -> key.cause() == Cause.LINK_SLOW && (leader == self || key.member() == leader));
+        for (Candidate one : all) {
+            if (one.member() == leader && !isExplained) {
+                compare(
+                        Cause.LEADER_DISTANT,
+                        one,
+                        all,
+                        (far, near) -> near.mayLead()
+                                && addresses.priority(near.member()) >= addresses.priority(leader)
+                                && FitnessRules.isFarther(far, near));
+            }
+        }
+    }
+
+    private void checkLoad() {
+        long total = rejections.getAsLong();
+        if (total > rejected) {
+            String detail = "member " + self + " is overloaded, and has rejected " + total + " requests since it started";
+            add(new Slowdown(self, Cause.OVERLOADED, detail), 0, EVENT_WINDOWS * rules.windowNanos());
+        }
+        rejected = total;
+    }
+
+    /**
+     * Returns the lag of each peer that has reported. A peer with a slow link does not know how far behind it is, so
+     * its last report is also compared with this member's log. A report needs up to a period and a round trip to show a
+     * slot as applied.
+     */
+    private Map<Integer, Duration> lags(List<Integer> members) {
+        lastApplies.keySet().retainAll(members);
+        peerLags.keySet().retainAll(members);
+        Map<Integer, Duration> lags = new TreeMap<>();
+        for (int member : members) {
+            Fitness report = reports.recent(member, nowNanos);
+            if (report != null) {
+                lastApplies.put(member, report.apply());
+            }
+            Fitness.Apply last = lastApplies.get(member);
+            if (last != null && reports.reports(member)) {
+                DistanceTracker link = reports.machine().links().get(member);
+                long usualNanos = link == null || link.usualNanos() == DistanceTracker.UNKNOWN ? 0 : link.usualNanos();
+                long seenNanos = peerLags.computeIfAbsent(member, any -> new LagTracker())
+                        .update(replica.chosenUpTo(), last.executedUpTo(), nowNanos);
+                lags.put(
+                        member,
+                        Duration.ofNanos(Math.max(last.lagNanos(), seenNanos - rules.periodNanos() - usualNanos)));
+            }
+        }
+        return Collections.unmodifiableMap(lags);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.retry.Backoff;
+
+/** Spaces out leadership transfers. The pause doubles while transfers keep following each other. Not thread-safe. */
+final class TransferRateLimit {
+    /** Earlier transfers are forgotten after this multiple of the current pause. */
+    private static final int REMEMBERED = 4;
+
+    private static final int COUNT_MAX = 64;
+
+    private final long firstNanos;
+    private final long maxNanos;
+    private int count;
+    private long lastNanos;
+
+    TransferRateLimit(long firstNanos, long maxNanos) {
+        this.firstNanos = firstNanos;
+        this.maxNanos = maxNanos;
+    }
+
+    boolean allows(long nowNanos) {
+        return count == 0 || nowNanos - lastNanos >= pauseNanos();
+    }
+
+    /** Records a transfer, and returns the number of recent transfers. */
+    int count(long nowNanos) {
+        adopt(nowNanos - lastNanos >= REMEMBERED * pauseNanos() ? 1 : count + 1, nowNanos);
+        return count;
+    }
+
+    /** Records a transfer that another member has counted. */
+    void adopt(int recent, long nowNanos) {
+        count = Math.min(recent, COUNT_MAX);
+        lastNanos = nowNanos;
+    }
+
+    private long pauseNanos() {
+        return Backoff.delay(firstNanos, maxNanos, count - 1);
+    }
+}
