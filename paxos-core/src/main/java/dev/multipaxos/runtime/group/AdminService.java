@@ -129,7 +129,7 @@ final class AdminService implements AdminHandler {
     }
 
     private void handOver(long connection, Operate asked) {
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enterReserved(0)) {
             postpone(connection, asked);
             return;
         }

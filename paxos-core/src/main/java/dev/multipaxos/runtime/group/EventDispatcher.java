@@ -257,6 +257,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             }
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
+            leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
             parts.outbox().links().onDisconnected(peer.node());

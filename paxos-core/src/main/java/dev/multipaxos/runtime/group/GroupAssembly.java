@@ -235,7 +235,8 @@ public final class GroupAssembly {
                 recoveredState.durable().executed(),
                 new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes),
                 mailbox,
-                meters);
+                meters,
+                time::nanoTime);
         apply.begin(recoveredState.initialSnapshotState().snapshot().slot());
 
         snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
@@ -618,7 +619,9 @@ public final class GroupAssembly {
                 new ExecutedSessions(execution, apply, mailbox),
                 wiring.sessions().timeoutMillis(),
                 Math.max(batchBytes, identity.valueBytes(execution.levels().now())));
-        return new Batcher(batchBytes, requestBudget, logClock, grace);
+        Batcher.Downstream downstream = new Batcher.Downstream(
+                apply::progress, () -> execution.levels().now().level() >= FeatureLevels.ORDER.level());
+        return new Batcher(batchBytes, requestBudget, logClock, grace, downstream);
     }
 
     private FeedService feed(MetadataProposer proposer) {

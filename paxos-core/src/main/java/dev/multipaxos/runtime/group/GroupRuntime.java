@@ -334,7 +334,7 @@ public final class GroupRuntime<C, R> {
 
     /** Takes a snapshot. If {@code finishesKeyRotation} is true, also trims the log up to the snapshot. */
     public CompletableFuture<Long> snapshot(boolean finishesKeyRotation) {
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enterReserved(0)) {
             return refused(overloaded());
         }
         SnapshotCall call = new SnapshotCall(settings.node(), requestBudget, finishesKeyRotation);
@@ -348,7 +348,7 @@ public final class GroupRuntime<C, R> {
                 .nextLong();
         long id = request.id() == 0 ? any | 1 : request.id();
         long deadlineNanos = deadline(request.deadline());
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enterReserved(0)) {
             RequestBudget one = new RequestBudget(1, 0);
             one.enter(1, 0);
             ChangeCall refused = new ChangeCall(one, request, id, deadlineNanos);
@@ -369,7 +369,7 @@ public final class GroupRuntime<C, R> {
      */
     public CompletableFuture<Integer> transferLeadership(int to, Duration deadline) {
         long deadlineNanos = deadline(deadline);
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enterReserved(0)) {
             return refused(overloaded());
         }
         return submit(new TransferLeadershipCall(requestBudget, to, deadlineNanos));
@@ -384,7 +384,7 @@ public final class GroupRuntime<C, R> {
         if (count < 1 || count > SlotsCall.SLOTS_MAX) {
             throw new IllegalArgumentException("count " + count + " must be 1 to " + SlotsCall.SLOTS_MAX);
         }
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enterReserved(0)) {
             return refused(overloaded());
         }
         return submit(

@@ -274,6 +274,8 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
             parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
+        } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
+            parts.proposals().onReceipt(receipt);
         } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
             parts.proposals().commandRefused(refusal);
         } else if (controlMessage instanceof ControlMessage.ReadIndex question) {

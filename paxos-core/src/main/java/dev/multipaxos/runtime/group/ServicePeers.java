@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.calls.LeaderLink;
 import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -17,5 +18,10 @@ record ServicePeers(Handshake handshake, Outbox outbox) implements MemberRequest
     @Override
     public boolean send(int to, ControlMessage message) {
         return outbox.send(to, message);
+    }
+
+    @Override
+    public LeaderLink link(int leader) {
+        return LeaderLink.to(leader, outbox.links());
     }
 }

@@ -147,6 +147,7 @@ final class GroupLoop {
                 : !mayHaveCalls && replica.top() - chosen <= 1 && !parts.apply().isAwaitedAfter(chosen);
         return isPlain
                 && !usesEvents
+                && !batcher.isHeldBack() // Only an ordinary turn follows the state machine's progress.
                 && chosen > 0
                 && replica.leader() == replica.promised().node()
                 && replica.knownUpTo() == chosen

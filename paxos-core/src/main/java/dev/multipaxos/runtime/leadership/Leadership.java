@@ -159,11 +159,22 @@ public final class Leadership implements PendingProposals.Target {
         return leading;
     }
 
+    /**
+     * Resends the pending commands and reads if the connection to the leader is new, because the transport drops frames
+     * while there is no connection. The leader sends on another connection, so this node may have known it all along.
+     */
+    public void onConnected(int node) {
+        if (node == leader) {
+            parts.proposals().onConnected();
+            parts.reads().leaderChanged();
+        }
+    }
+
     /** Resends the forwarded commands that the leader has not handled in time. */
     public void retry() {
         if (!leading) {
             forwardedProposals.forgetEnded();
-            parts.proposals().retry(clock.nowNanos());
+            parts.proposals().retry(clock.nowNanos(), parts.forwarder().link(leader));
         }
     }
 
