@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -236,6 +237,46 @@ class LinkEfficiencyTest {
             int logs = cluster.node(1) instanceof ResourceHost ? 2 : 1; // Hosts also have a catalog.
             trial.atMost("elections", cluster.elections(), logs);
         });
+    }
+
+    @Test
+    void a_long_round_trip_does_not_lengthen_a_lease() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 60, 120) * MILLI);
+            cluster.timing = cluster.timing.withLease(Duration.ofMillis(250));
+            cluster.start();
+            new OpenLoopClient(cluster, cluster::leader, 100, 50);
+            cluster.pass(3 * SECOND);
+            ResourceProcess leader = cluster.node(cluster.leader());
+            cluster.await("the leader holds a lease", () -> leader.holdsLease(0));
+            long begun = cluster.now();
+
+            cluster.network().isolate(leader.id());
+            cluster.await("the lease ends", () -> !leader.holdsLease(0));
+
+            // The last grant responds to a request that is at least a round trip old.
+            long ageMicros = 2 * cluster.network().link(1, 2).delayMicros();
+            trial.atMost("lease in ms", (double) (cluster.now() - begun + ageMicros) / MILLI, 250 + 5);
+        });
+    }
+
+    @Test
+    void a_seed_determines_a_run_although_timeouts_follow_measurements() {
+        assertEquals(traceHashOfFailover(), traceHashOfFailover());
+    }
+
+    private static long traceHashOfFailover() {
+        ResourceCluster cluster = new ResourceCluster(1, 3, false);
+        cluster.roundTrip(100 * MILLI);
+        cluster.start();
+        for (int round = 0; round < 5; round++) {
+            cluster.network().isolate(cluster.leader());
+            cluster.pass(2 * SECOND);
+            cluster.network().heal();
+            cluster.pass(SECOND);
+        }
+        cluster.close();
+        return cluster.result(1, 0).traceHash();
     }
 
     @Test

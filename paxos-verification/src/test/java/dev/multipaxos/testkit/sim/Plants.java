@@ -48,6 +48,7 @@ final class Plants {
                     LeakMutants.all(),
                     NettyMutants.all(),
                     EnduranceMutants.all(),
+                    FlowMutants.links(),
                     HostMutants.catalog(),
                     HostMutants.rest(),
                     HostMutants.sharing(),

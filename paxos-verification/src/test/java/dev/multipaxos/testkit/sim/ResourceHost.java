@@ -8,6 +8,7 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
@@ -86,6 +87,10 @@ final class ResourceHost extends ResourceProcess {
         return found == null ? null : found.running();
     }
 
+    private GroupRuntime<Bytes, Long> node(int group) {
+        return requireNonNull(running(group), "the group is not open").node();
+    }
+
     @Override
     boolean hasMail() {
         return runtime().hasMail();
@@ -133,12 +138,17 @@ final class ResourceHost extends ResourceProcess {
 
     @Override
     CompletableFuture<Long> propose(int group, Bytes command, Duration deadline) {
-        return requireNonNull(running(group), "the group is not open").node().propose(command, deadline);
+        return node(group).propose(command, deadline);
     }
 
     @Override
     CompletableFuture<Long> snapshot(int group) {
-        return requireNonNull(running(group), "the group is not open").node().snapshot();
+        return node(group).snapshot();
+    }
+
+    @Override
+    boolean holdsLease(int group) {
+        return node(group).assembly().loop().holdsLease();
     }
 
     @Override

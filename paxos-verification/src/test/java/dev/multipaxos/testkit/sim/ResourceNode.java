@@ -116,6 +116,11 @@ final class ResourceNode extends ResourceProcess {
     }
 
     @Override
+    boolean holdsLease(int group) {
+        return node().holdsLease();
+    }
+
+    @Override
     NodeHealth health() {
         return node().status().health();
     }

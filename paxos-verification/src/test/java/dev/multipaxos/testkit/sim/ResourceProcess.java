@@ -86,6 +86,8 @@ abstract class ResourceProcess extends SimulatedProcess {
 
     abstract CompletableFuture<Long> snapshot(int group);
 
+    abstract boolean holdsLease(int group);
+
     abstract NodeHealth health();
 
     // ---- lifecycle
