@@ -86,9 +86,19 @@ final class SimulatedLink {
         return carriedBytes;
     }
 
-    /** Makes a connection accept frames without delivering them, until {@link #reconnect} replaces it. */
+    /** Makes a connection accept frames without delivering them, until it is replaced. */
     void silence(Lane lane) {
         connection(lane).isSilent = true;
+    }
+
+    /** {@return whether frames wait on a silent connection} */
+    boolean isStuck(Lane lane) {
+        return connection(lane).isSilent && !connection(lane).frames.isEmpty();
+    }
+
+    /** Replaces one connection. Its frames that have not entered the link are lost. */
+    void reconnect(Lane lane) {
+        connections.set(lane.ordinal(), new Connection());
     }
 
     /** Replaces all connections. The frames that have not entered the link are lost. */

@@ -35,6 +35,8 @@ final class SimulatedNetwork {
     private static final int REQUEST_TIMEOUT_MICROS = 10 * RECONNECT_MICROS;
 
     private static final int LATE_DOUBLINGS_MAX = 12;
+    private static final int SILENCE_CHECK_MICROS = 250_000;
+    private static final int SILENT_CHECKS = 4;
 
     /**
      * The delays of a network.
@@ -181,6 +183,37 @@ final class SimulatedNetwork {
     /** Silently drops all frames in one direction. */
     void cut(int from, int to) {
         cut[from][to] = true;
+    }
+
+    /**
+     * Makes one connection accept frames without delivering them. Like the real transport, the sender checks the
+     * connection periodically, and replaces it once frames have waited for four checks and four round trips.
+     */
+    void silence(int from, int to, SimulatedLink.Lane lane) {
+        link(from, to).silence(lane);
+        checkSilence(simulation.node(from), to, lane, 0);
+    }
+
+    private void checkSilence(SimulatedProcess sender, int to, SimulatedLink.Lane lane, int silentChecks) {
+        SimulatedLink link = link(sender.id(), to);
+        if (silentChecks < SILENT_CHECKS + 8 * link.delayMicros() / SILENCE_CHECK_MICROS) {
+            simulation.at(
+                    simulation.now() + SILENCE_CHECK_MICROS,
+                    Event.Kind.DIAL,
+                    sender,
+                    sender.life(),
+                    to,
+                    () -> checkSilence(sender, to, lane, link.isStuck(lane) ? silentChecks + 1 : 0));
+            return;
+        }
+        if (lane == SimulatedLink.Lane.SHORT) {
+            sender.transport().unlinked(to);
+            connectLater(sender.transport(), to);
+        } else {
+            link.reconnect(lane);
+            sender.transport().receiver().onFramesLost(to);
+        }
+        sender.mailArrived();
     }
 
     void isolate(int node) {

@@ -36,11 +36,20 @@ final class EfficiencyTrial {
 
     /** Runs a scenario with three members for each selected seed, and fails if any run violates a bound. */
     static void run(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+        run(List.of(System.getProperty("efficiency.on", "nodes,hosts").split(",", -1)), scenario);
+    }
+
+    /** Runs a scenario that needs a feature which hosts lack. */
+    static void runOnNodes(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+        run(List.of("nodes"), scenario);
+    }
+
+    private static void run(List<String> kinds, BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
         long first = Long.getLong("efficiency.first", 1);
         List<String> failures = new ArrayList<>();
         List<Throwable> causes = new ArrayList<>();
         for (long seed = first; seed < first + Long.getLong("efficiency.seeds", 1); seed++) {
-            for (String on : System.getProperty("efficiency.on", "nodes,hosts").split(",", -1)) {
+            for (String on : kinds) {
                 EfficiencyTrial trial = new EfficiencyTrial(seed);
                 ResourceCluster cluster =
                         new ResourceCluster(seed, trial.draw("members", 3, 3), on.equals("hosts"));

@@ -7,6 +7,7 @@ final class FlowMutants {
 
     private static final String LINKS = "testkit.sim.LinkEfficiencyTest.";
     private static final String FAULTS = "testkit.sim.FaultEfficiencyTest.";
+    private static final String RELAYS = "transport.netty.RelayTest.";
 
     private FlowMutants() {}
 
@@ -47,5 +48,44 @@ final class FlowMutants {
                                 "Math.min(electionTicks + extension,",
                                 "Math.min(5 * heartbeatTicks + extension,")
                         .foundBy(LINKS + "a_short_round_trip_does_not_shorten_the_configured_election_timeout"));
+    }
+
+    static List<Mutant> relays() {
+        return List.of(
+                Mutant.netty(
+                                "server/InboundConnections",
+                                "RELAY_HIDES_CALLER",
+                                "the authorizer does not see the name of a relayed client",
+                                "new Caller(client.name(), authorizer)",
+                                "new Caller(\"\", authorizer)")
+                        .foundBy(RELAYS + "the_requested_member_sees_the_original_client_and_its_frames_in_order"),
+                Mutant.netty(
+                                "server/InboundConnections",
+                                "ANYBODY_VOUCHES",
+                                "a certificate that belongs to no member can vouch for a client",
+                                "!members.includes(relay)",
+                                "false")
+                        .foundBy(RELAYS + "only_the_certificate_of_a_current_member_can_vouch"),
+                Mutant.netty(
+                                "server/AcceptedConnection",
+                                "RELAYED_CLIENT_VOUCHES",
+                                "a relayed client can replace its identity on the relay's connection",
+                                "if (!mayVouch) {",
+                                "if (sender != null) {")
+                        .foundBy(RELAYS + "a_relayed_client_cannot_vouch_on_the_connection_of_its_relay"),
+                Mutant.netty(
+                                "server/Relay",
+                                "RELAYS_LOOP",
+                                "a relayed connection can be relayed again",
+                                "hello.forMember(0)",
+                                "hello")
+                        .foundBy(RELAYS + "a_connection_is_not_relayed_twice_even_if_the_addresses_form_a_cycle"),
+                Mutant.netty(
+                                "server/Relay",
+                                "OLD_MEMBER_GETS_VOUCHER",
+                                "a member of an earlier version receives a relay frame",
+                                "vouches && !member.levels().covers(FeatureLevels.FLOW)",
+                                "false")
+                        .foundBy(RELAYS + "a_member_of_an_earlier_version_serves_only_clients_that_need_no_voucher"));
     }
 }

@@ -241,18 +241,18 @@ class LinkEfficiencyTest {
 
     @Test
     void a_long_round_trip_does_not_lengthen_a_lease() {
-        EfficiencyTrial.run((trial, cluster) -> {
+        EfficiencyTrial.runOnNodes((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 60, 120) * MILLI);
             cluster.timing = cluster.timing.withLease(Duration.ofMillis(250));
             cluster.start();
             new OpenLoopClient(cluster, cluster::leader, 100, 50);
             cluster.pass(3 * SECOND);
-            ResourceProcess leader = cluster.node(cluster.leader());
-            cluster.await("the leader holds a lease", () -> leader.holdsLease(0));
+            ResourceNode leader = (ResourceNode) cluster.node(cluster.leader());
+            cluster.await("the leader holds a lease", () -> leader.holdsLease());
             long begun = cluster.now();
 
             cluster.network().isolate(leader.id());
-            cluster.await("the lease ends", () -> !leader.holdsLease(0));
+            cluster.await("the lease ends", () -> !leader.holdsLease());
 
             // The last grant responds to a request that is at least a round trip old.
             long ageMicros = 2 * cluster.network().link(1, 2).delayMicros();

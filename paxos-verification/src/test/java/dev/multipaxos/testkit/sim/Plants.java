@@ -49,6 +49,7 @@ final class Plants {
                     NettyMutants.all(),
                     EnduranceMutants.all(),
                     FlowMutants.links(),
+                    FlowMutants.relays(),
                     HostMutants.catalog(),
                     HostMutants.rest(),
                     HostMutants.sharing(),

@@ -147,11 +147,6 @@ final class ResourceHost extends ResourceProcess {
     }
 
     @Override
-    boolean holdsLease(int group) {
-        return node(group).assembly().loop().holdsLease();
-    }
-
-    @Override
     NodeHealth health() {
         return runtime().status().health();
     }

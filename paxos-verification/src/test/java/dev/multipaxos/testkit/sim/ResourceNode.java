@@ -115,8 +115,7 @@ final class ResourceNode extends ResourceProcess {
         return node().snapshot();
     }
 
-    @Override
-    boolean holdsLease(int group) {
+    boolean holdsLease() {
         return node().holdsLease();
     }
 

@@ -86,8 +86,6 @@ abstract class ResourceProcess extends SimulatedProcess {
 
     abstract CompletableFuture<Long> snapshot(int group);
 
-    abstract boolean holdsLease(int group);
-
     abstract NodeHealth health();
 
     // ---- lifecycle

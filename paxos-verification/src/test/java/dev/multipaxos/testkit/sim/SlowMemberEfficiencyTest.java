@@ -125,9 +125,7 @@ class SlowMemberEfficiencyTest {
         checkPause(trial, cluster, bytes, leader -> {
             int follower = cluster.others(leader).get(0);
             boolean isFromLeader = trial.draw("isFromLeader", 0, 1) == 1;
-            cluster.network()
-                    .link(isFromLeader ? leader : follower, isFromLeader ? follower : leader)
-                    .silence(lane);
+            cluster.network().silence(isFromLeader ? leader : follower, isFromLeader ? follower : leader, lane);
         });
     }
 

@@ -1,17 +1,27 @@
 package dev.multipaxos.testkit.sim;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs one test method in place of a simulation, and therefore ignores the simulation's seed. The only supported JUnit
- * features are {@code BeforeEach} and {@code AfterEach}.
+ * features are {@code BeforeEach}, {@code AfterEach} and fields with {@code TempDir}.
  */
 final class TestRun implements LongFunction<@Nullable String> {
 
@@ -29,17 +39,44 @@ final class TestRun implements LongFunction<@Nullable String> {
             Constructor<?> constructor = tests.getDeclaredConstructor();
             constructor.setAccessible(true);
             Object instance = constructor.newInstance();
+            List<Path> directories = createDirectories(instance);
             try {
                 before(tests, instance);
                 invoke(tests.getDeclaredMethod(method), instance);
             } finally {
                 after(tests, instance);
+                delete(directories);
             }
             return null;
         } catch (InvocationTargetException e) {
             return tests.getSimpleName() + "." + method + ": " + e.getCause();
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("no test " + method + " without parameters in " + tests, e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Path> createDirectories(Object instance) throws IOException, IllegalAccessException {
+        List<Path> directories = new ArrayList<>();
+        for (Field field : tests.getDeclaredFields()) {
+            if (field.isAnnotationPresent(TempDir.class)) {
+                Path directory = Files.createTempDirectory("planted-bug");
+                directories.add(directory);
+                field.setAccessible(true);
+                field.set(instance, directory);
+            }
+        }
+        return directories;
+    }
+
+    private static void delete(List<Path> directories) throws IOException {
+        for (Path directory : directories) {
+            try (Stream<Path> paths = Files.walk(directory)) {
+                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
         }
     }
 
