@@ -157,12 +157,12 @@ class LinkEfficiencyTest {
     void a_snapshot_crosses_a_very_slow_link_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.snapshotBytes = trial.draw("snapshotBytes", 3_000_000, 4_000_000);
-            cluster.retention = cluster.retention.withKeepBytes(0).withSnapshotEveryBytes(1 << 20);
+            cluster.retention = cluster.retention.withKeepBytes(0).withSnapshotEveryBytes(1 << 20).withUnverifiedSnapshotLogBytes(0);
             cluster.limits = cluster.limits.withAlpha(16).withRing(32);
             cluster.start();
             int absent = cluster.others(cluster.leader()).get(0);
             cluster.crash(cluster.node(absent), false);
-            write(cluster, 12_000_000);
+            write(cluster, 8_000_000);
             cluster.others(absent).forEach(id -> cluster.await(cluster.node(id).snapshot(0)));
             cluster.pass(5 * SECOND);
             cluster.roundTrip(absent, trial.draw("rttMillis", 1, 300) * MILLI);

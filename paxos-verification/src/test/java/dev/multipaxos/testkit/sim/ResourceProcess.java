@@ -257,7 +257,7 @@ abstract class ResourceProcess extends SimulatedProcess {
         @Override
         public Identity open(int node, Bytes foundingRecord) throws StorageException {
             Identity opened = super.open(node, foundingRecord);
-            return new Identity(SimulatedCluster.mix(cluster.seed, id, 0) | 1, opened.bootCount(), opened.formatted());
+            return new Identity(SimulatedCluster.mix(~cluster.seed, id, 0) | 1, opened.bootCount(), opened.formatted());
         }
 
         /** Keeps the event loop from writing, because its steps take no time. */
