@@ -4,25 +4,27 @@
 #   ./run.sh limits [seconds]
 #   ./run.sh [--what=load|sweep|cold|catchup|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
 #   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
+#   ./run.sh links [--parts=share80,hung,...] [VARIANT...]
 #   ./run.sh publish | soak | report
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
 cd "$(dirname "$0")"
+describe() {
+    echo "Measured at commit $(git describe --always --dirty) on $(date +%F). The machine had $(nproc) cores" \
+        "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
+    echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
+        "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
+}
 case "${1:-}" in
     build) shift
-        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb -am install)
+        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb,paxos-sql,paxos-ranges -am install)
         exec mvn -q -B package "$@" ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
     publish) # measures all figures of docs/performance.md; the machine must be otherwise idle
         out=target/publish
         rm -rf $out && mkdir -p $out
-        {
-            echo "Measured at commit $(git describe --always --dirty) on $(date +%F). The machine had $(nproc) cores" \
-                "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
-            echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
-                "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
-        } > $out/run.txt
+        describe > $out/run.txt
         run() { part=$1; shift; ./run.sh --results=$out/$part.txt "$@"; }
         turns='--together --rounds=9 --warmup=12 --settle=0.3 --measure=1'
         run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
@@ -36,6 +38,25 @@ case "${1:-}" in
         run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded paxos:direct=false@embedded
         cp $out/*.txt published/
         sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
+        exec ./run.sh report ;;
+    links) shift # measures on emulated links; without arguments, it measures everything and publishes the results
+        mkdir -p target
+        cc -O2 -o target/delay-line core/src/main/c/delay-line.c
+        cc -O2 -shared -fPIC -o target/hung-disk.so core/src/main/c/hung-disk.c
+        systems='tcp paxos etcd jraft paxos:tls=true paxos:groups=100 paxos:sql=true paxos:ranges=true'
+        for argument; do
+            case "$argument" in --*) ;; *) systems= ;; esac
+        done
+        rm -f target/links.txt
+        {
+            describe
+            echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
+                "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
+                "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
+        } > target/links-run.txt
+        ./run.sh --what=links --results=target/links.txt --rounds=1 "$@" $systems
+        [ $# = 0 ] || exit 0
+        cp target/links.txt target/links-run.txt published/
         exec ./run.sh report ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile
         rm -f target/soak.txt

@@ -10,6 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A TCP proxy that simulates network delay between members. It listens on several ports and forwards each connection to
@@ -17,18 +18,20 @@ import java.util.concurrent.TimeUnit;
  * not limited as long as at most {@link #UNDERWAY_BYTES} are in flight. The relay is a separate process, which exits
  * when its standard input is closed.
  *
- * <p>Arguments: the address to listen on, the members' address, the delay in microseconds, and the ports.
+ * <p>Arguments: the address to listen on, the members' address, the delay in microseconds, and the ports. With several
+ * members' addresses, separated by commas, the relay is a load balancer that sends each connection to the next address.
  */
 public final class Relay {
     private static final int UNDERWAY_BYTES = 32 << 20; // Per direction of a connection.
     private static final int CHUNK_BYTES = 256 << 10;
     private static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final String members;
+    private final String[] members;
+    private final AtomicInteger connections = new AtomicInteger();
     private final long delayNanos;
 
     private Relay(String members, long delayNanos) {
-        this.members = members;
+        this.members = members.split(",", 0);
         this.delayNanos = delayNanos;
     }
 
@@ -47,11 +50,11 @@ public final class Relay {
     }
 
     @FunctionalInterface
-    private interface Work {
+    interface Work {
         void run() throws IOException, InterruptedException;
     }
 
-    private static void begin(String name, Work work) {
+    static void begin(String name, Work work) {
         Thread thread = new Thread(
                 () -> {
                     try {
@@ -89,7 +92,8 @@ public final class Relay {
         long first = System.nanoTime();
         while (true) {
             try {
-                return SocketChannel.open(new InetSocketAddress(members, port));
+                return SocketChannel.open(
+                        new InetSocketAddress(members[connections.getAndIncrement() % members.length], port));
             } catch (IOException e) {
                 if (System.nanoTime() - first > STARTING_NANOS) {
                     throw e;

@@ -46,6 +46,9 @@ final class Report {
         text = replace(text, "failures", failures());
         text = replace(text, "soak", soak());
         text = replace(text, "profile", profile());
+        if (Files.exists(directory.resolve("links.txt"))) {
+            text = replace(text, "links", links());
+        }
         Files.writeString(page, text);
 
         Results results = new Results();
@@ -139,6 +142,15 @@ final class Report {
         return table;
     }
 
+    private List<String> links() throws IOException {
+        Results results = new Results();
+        results.read(directory.resolve("links.txt"));
+        List<String> lines = new ArrayList<>(Files.readAllLines(directory.resolve("links-run.txt")));
+        lines.add("");
+        lines.addAll(LinksTable.lines(results.rows));
+        return lines;
+    }
+
     private List<String> soak() throws IOException {
         Rounds soak = rounds("soak", REMOTE, "o10000");
         return List.of(format(
@@ -182,15 +194,15 @@ final class Report {
         return Double.isNaN(value) ? "–" : format("%,.0f", value);
     }
 
-    private static List<String> header(String... titles) {
+    static List<String> header(String... titles) {
         return new ArrayList<>(List.of(row(titles), "|---".repeat(titles.length) + "|"));
     }
 
-    private static String row(String... cells) {
+    static String row(String... cells) {
         return "| " + String.join(" | ", cells) + " |";
     }
 
-    private static String format(String pattern, Object... values) {
+    static String format(String pattern, Object... values) {
         return String.format(Locale.ROOT, pattern, values);
     }
 }

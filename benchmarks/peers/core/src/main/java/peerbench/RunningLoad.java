@@ -1,6 +1,9 @@
 package peerbench;
 
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,6 +27,8 @@ final class RunningLoad {
     private final Supplier<byte[]> commands;
     private final Semaphore slots;
     private final Recorder recorder = new Recorder(LONGEST_NANOS, 3);
+    private final Recorder failureRecorder = new Recorder(LONGEST_NANOS, 2);
+    private final Map<String, Long> failureTypes = new ConcurrentHashMap<>();
     private final AtomicLong errors = new AtomicLong();
     private final Thread thread = new Thread(this::submitAll, "load");
     private volatile Throwable lastError;
@@ -66,7 +71,7 @@ final class RunningLoad {
             if (step.isOpen()) {
                 waitUntil(due);
             }
-            if (errors.get() > failed) {
+            if (errors.get() > failed && step.kind() != Step.Kind.FLOOD) {
                 failed = errors.get();
                 LockSupport.parkNanos(REFUSED_NANOS); // Back off, or rejected requests would starve the cluster of CPU.
             }
@@ -107,9 +112,13 @@ final class RunningLoad {
 
     private void submit(long begin) {
         Client.Done done = error -> {
+            long nanos = Math.min(System.nanoTime() - begin, LONGEST_NANOS);
             if (error == null) {
-                recorder.recordValue(Math.min(System.nanoTime() - begin, LONGEST_NANOS));
+                recorder.recordValue(nanos);
             } else {
+                Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+                failureTypes.merge(cause.getClass().getSimpleName(), 1L, Long::sum);
+                failureRecorder.recordValue(nanos);
                 lastError = error;
                 errors.incrementAndGet();
             }
@@ -145,14 +154,34 @@ final class RunningLoad {
         return new Stretch(seconds, answered, errors.get());
     }
 
-    /** Stops submitting and waits for the outstanding responses. Returns false if some responses did not arrive. */
-    boolean stop() throws InterruptedException {
+    /**
+     * Returns the median time to a failure and the number of failures of each type since the previous call, as pairs
+     * that follow a {@link Stretch}. Returns an empty string if no request failed.
+     */
+    String failures() {
+        Histogram failed = failureRecorder.getIntervalHistogram();
+        StringBuilder pairs = new StringBuilder();
+        if (failed.getTotalCount() > 0) {
+            pairs.append(String.format(Locale.ROOT, " failurems=%.1f", failed.getValueAtPercentile(50) / 1e6));
+        }
+        for (String type : failureTypes.keySet()) {
+            pairs.append(" failed").append(type).append('=').append(failureTypes.remove(type));
+        }
+        return pairs.toString();
+    }
+
+    /** Stops submitting without waiting for the outstanding responses. */
+    void abandon() throws InterruptedException {
         stopped = true;
         thread.join();
-        boolean drained = slots.tryAcquire(step.outstanding(), 20, TimeUnit.SECONDS);
         if (lastError != null) {
             System.err.println("errors: " + errors + " last: " + lastError);
         }
-        return drained;
+    }
+
+    /** Stops submitting and waits for the outstanding responses. Returns false if some responses did not arrive. */
+    boolean stop() throws InterruptedException {
+        abandon();
+        return slots.tryAcquire(step.outstanding(), 20, TimeUnit.SECONDS);
     }
 }

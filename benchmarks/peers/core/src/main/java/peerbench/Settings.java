@@ -24,6 +24,14 @@ final class Settings {
         return given.getOrDefault(key, otherwise);
     }
 
+    boolean has(String key) {
+        return given.containsKey(key);
+    }
+
+    Path log(String name) {
+        return data.resolve(name + ".log");
+    }
+
     double number(String key, double otherwise) {
         return Double.parseDouble(text(key, Double.toString(otherwise)));
     }

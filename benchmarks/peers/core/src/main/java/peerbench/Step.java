@@ -3,13 +3,14 @@ package peerbench;
 /**
  * A workload. For example, {@code w512} keeps 512 writes outstanding, and {@code r64} keeps 64 linearizable reads
  * outstanding. {@code o50000} is an open loop: it sends 50,000 writes per second, regardless of how fast the system
- * responds.
+ * responds. {@code f50000} is a flood: an open loop that neither limits its outstanding requests nor backs off.
  */
 record Step(Kind kind, int number) {
     enum Kind {
         WRITES,
         READS,
-        OPEN_WRITES
+        OPEN_WRITES,
+        FLOOD
     }
 
     static Step parse(String text) {
@@ -17,13 +18,14 @@ record Step(Kind kind, int number) {
             case 'w' -> Kind.WRITES;
             case 'r' -> Kind.READS;
             case 'o' -> Kind.OPEN_WRITES;
-            default -> throw new IllegalArgumentException("a step is wN, rN or oN, not " + text);
+            case 'f' -> Kind.FLOOD;
+            default -> throw new IllegalArgumentException("a step is wN, rN, oN or fN, not " + text);
         };
         return new Step(kind, Integer.parseInt(text.substring(1)));
     }
 
     boolean isOpen() {
-        return kind == Kind.OPEN_WRITES;
+        return kind == Kind.OPEN_WRITES || kind == Kind.FLOOD;
     }
 
     /**
@@ -31,7 +33,11 @@ record Step(Kind kind, int number) {
      * and the wait counts towards their latency.
      */
     int outstanding() {
-        return isOpen() ? 10_000 : number;
+        return switch (kind) {
+            case WRITES, READS -> number;
+            case OPEN_WRITES -> 10_000;
+            case FLOOD -> Integer.MAX_VALUE;
+        };
     }
 
     /**

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import peerbench.ApplyCost;
 import peerbench.Client;
 import peerbench.Env;
 import peerbench.Peer;
@@ -53,6 +54,8 @@ import peerbench.Replica;
  * <li>{@code metrics=true} records Prometheus metrics.
  * <li>{@code codec=own} decodes commands with an application-defined codec instead of a built-in codec. The leader must
  *     run such a codec on another thread.
+ * <li>{@code groups=N}, {@code sql=true} and {@code ranges=true} write through a layer above the log, from a remote
+ *     client. They ignore the other options.
  * </ul>
  */
 public final class PaxosPeer implements Peer {
@@ -64,7 +67,7 @@ public final class PaxosPeer implements Peer {
         return "0.1.0-SNAPSHOT";
     }
 
-    private static String[] members(Env env) {
+    static String[] members(Env env) {
         String[] members = new String[env.replicas()];
         for (int id = 0; id < members.length; id++) {
             members[id] = (id + 1) + "=" + env.address(id, 0);
@@ -80,7 +83,22 @@ public final class PaxosPeer implements Peer {
     }
 
     @Override
+    public boolean forwardsWrites() {
+        return true;
+    }
+
+    @Override
     public Replica start(int id, Env env) {
+        if (env.number("groups", 0) > 0) {
+            return GroupsPeer.start(id, env);
+        }
+        if (env.flag("sql", false)) {
+            return SqlPeer.start(id, env);
+        }
+        return env.flag("ranges", false) ? RangesPeer.start(id, env) : startNode(id, env);
+    }
+
+    private static Replica startNode(int id, Env env) {
         Counter counter = new Counter();
         Freshness freshness = freshness(env);
         boolean isStored = env.option("store", "heap").equals("rocksdb");
@@ -148,19 +166,29 @@ public final class PaxosPeer implements Peer {
 
     @Override
     public Client connect(Env env) {
-        String[] servers = new String[env.replicas()];
-        for (int id = 0; id < servers.length; id++) {
-            servers[id] = env.address(id, 0);
+        if (env.number("groups", 0) > 0) {
+            return GroupsPeer.connect(env);
         }
-        PaxosClient.Builder<Bytes, Long> builder = PaxosClient.builder(Codec.bytes(), Codec.int64())
-                .servers(servers)
-                .inFlight(CLIENT_CALLS, CLIENT_BYTES);
+        if (env.flag("sql", false)) {
+            return SqlPeer.connect(env);
+        }
+        return env.flag("ranges", false) ? RangesPeer.connect(env) : connectToNodes(env);
+    }
+
+    private static Client connectToNodes(Env env) {
+        PaxosClient.Builder<Bytes, Long> builder =
+                PaxosClient.builder(Codec.bytes(), Codec.int64()).servers(env.servers());
+        if (!env.hasLinks()) { // The links measurement keeps the client's default limits.
+            builder.inFlight(CLIENT_CALLS, CLIENT_BYTES);
+        }
         if (env.flag("tls", false)) {
             builder.tls(Certificates.of("client", env.dir()));
         }
         PaxosClient<Bytes, Long> client = builder.start();
         Freshness freshness = freshness(env);
-        client.propose(Bytes.utf8("first"), Duration.ofMinutes(2)).join(); // Wait until the cluster has started.
+        if (!env.hasEntryPoint()) {
+            client.propose(Bytes.utf8("first"), Duration.ofMinutes(2)).join(); // Wait until the cluster has started.
+        }
         return new Client() {
             @Override
             public void write(byte[] command, Done done) {
@@ -239,15 +267,16 @@ public final class PaxosPeer implements Peer {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback reports the failure.
-    private static void tell(CompletableFuture<Long> call, Client.Done done) {
+    static void tell(CompletableFuture<?> call, Client.Done done) {
         call.whenComplete((answer, error) -> done.done(error));
     }
 
-    private static final class Counter implements StateMachine<Bytes, Long> {
+    static final class Counter implements StateMachine<Bytes, Long> {
         private long count;
 
         @Override
         public Long apply(Context at, Bytes command) {
+            ApplyCost.pay();
             return ++count;
         }
 
