@@ -34,6 +34,9 @@ final class Diagnosis {
      */
     static final long LAG_MAX = 10_000;
 
+    /** The maximum lag of a healthy node, in time. */
+    private static final Duration LAG_TIME_MAX = Duration.ofSeconds(10);
+
     /** A node counts as busy when its pending requests or its memory use reach this percentage of their limit. */
     private static final int BUSY_PERCENT = 90;
 
@@ -66,6 +69,7 @@ final class Diagnosis {
             diagnosis.checkDisk();
             diagnosis.checkApplyProgress();
             diagnosis.checkLoad();
+            diagnosis.checkSlowdowns();
             if (diagnosis.host != null) {
                 diagnosis.problems.addAll(HostDiagnosis.of(diagnosis.host));
             }
@@ -200,10 +204,14 @@ final class Diagnosis {
                             + log.executing().toSeconds() + " s",
                     "Take a thread dump and inspect the stack of the thread paxos-" + status.node()
                             + (host == null ? "-apply" : "-catalog"));
-        } else if (lag > LAG_MAX) {
+        } else if (lag > LAG_MAX || log.lag().compareTo(LAG_TIME_MAX) >= 0) {
             add(
                     Reason.LAGS,
-                    replica + " is " + lag + " slots behind other members"
+                    replica + " is " + lag + " slots"
+                            + (log.lag().toSeconds() == 0
+                                    ? ""
+                                    : " and " + log.lag().toSeconds() + " s")
+                            + " behind other members"
                             + incomingSnapshot().orElse(", and is catching up from them"),
                     cause(lag));
         }
@@ -232,6 +240,52 @@ final class Diagnosis {
         }
         return "Wait if the lag is decreasing; otherwise the network to this node is too slow, or the"
                 + " process has too little memory or CPU";
+    }
+
+    /** Adds the slowdowns, except those of this node that another problem already describes. */
+    private void checkSlowdowns() {
+        for (Slowdown slowdown : status.peers().slowdowns()) {
+            boolean isKnown = slowdown.member() == status.node()
+                    && switch (slowdown.cause()) {
+                        case APPLY_HANGS -> has(Reason.STATE_MACHINE_HANGS);
+                        case DISK_HANGS -> has(Reason.DISK_HANGS);
+                        case OVERLOADED -> has(Reason.BUSY);
+                        default -> false;
+                    };
+            if (!isKnown) {
+                add(reason(slowdown.cause()), slowdown.detail(), advice(slowdown));
+            }
+        }
+    }
+
+    private boolean has(Reason reason) {
+        return problems.stream().anyMatch(problem -> problem.reason() == reason);
+    }
+
+    private static Reason reason(Slowdown.Cause cause) {
+        return switch (cause) {
+            case APPLY_HANGS, APPLY_SLOW, DISK_HANGS, DISK_SLOW, LAGS -> Reason.MEMBERS_SLOW;
+            case LINK_SLOW, LINK_SILENT, LEADER_DISTANT -> Reason.LINKS_SLOW;
+            case OVERLOADED -> Reason.BUSY;
+        };
+    }
+
+    private String advice(Slowdown slowdown) {
+        String member = noun + " " + slowdown.member();
+        return switch (slowdown.cause()) {
+            case APPLY_HANGS -> "Take a thread dump of " + member + ", and inspect the stack of its apply thread";
+            case APPLY_SLOW -> "Check the CPU of " + member + ", and the store that its state machine uses";
+            case DISK_HANGS, DISK_SLOW -> "Check the disk of " + member + ", and the other processes that use it";
+            case LAGS -> "Wait if the lag is decreasing; otherwise check the health of " + member + " and its link";
+            case LINK_SLOW -> "Send less data, or check the bandwidth and the route to " + member;
+            case LINK_SILENT ->
+                "Check whether " + member + " is paused or blocked on its disk, and check the firewalls and proxies"
+                        + " on the way";
+            case LEADER_DISTANT ->
+                "The leadership moves by itself, unless it was transferred there in the last ten minutes. To keep it"
+                        + " there, give " + member + " a higher priority";
+            case OVERLOADED -> "Reduce the rate of requests, or make the commands cheaper";
+        };
     }
 
     private void checkLoad() {

@@ -41,7 +41,7 @@ public final class NodeHealth {
         LAGS(true),
         /** The disk has little free space. */
         DISK_LOW(false),
-        /** The number of pending requests, or the node's memory use, is close to its limit. */
+        /** The node rejects requests because of overload, or its pending requests or memory are near their limit. */
         BUSY(false),
         /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
         CERTIFICATE_EXPIRING(false),
@@ -92,7 +92,11 @@ public final class NodeHealth {
         /** The node cannot reach some of the other members, so fewer members may fail. */
         MEMBERS_UNREACHABLE(false),
         /** The address list of {@code cluster(…)} is incomplete: {@link NodeStatus.Members#unlisted}. */
-        ADDRESSES_INCOMPLETE(false);
+        ADDRESSES_INCOMPLETE(false),
+        /** Some members hang, lag, or are much slower than others: {@link NodeStatus.Peers#slowdowns}. */
+        MEMBERS_SLOW(false),
+        /** Some links are saturated or silent, or the leader is distant: {@link NodeStatus.Peers#slowdowns}. */
+        LINKS_SLOW(false);
 
         private final boolean keepsFromWork;
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,11 @@ public final class NodeStatus extends NodeStatusProperties {
          * command is waiting}
          */
         Duration executing();
+
+        /** {@return how long the oldest slot that the node knows to be chosen has been waiting to be applied} */
+        default Duration lag() {
+            return Duration.ZERO;
+        }
 
         /**
          * {@return the {@linkplain StateMachine.Context#logTime log time} after the last applied slot; the epoch if no
@@ -155,6 +161,31 @@ public final class NodeStatus extends NodeStatusProperties {
     public sealed interface Peers {
         /** {@return the ids of the reachable members, in ascending order} */
         List<Integer> connected();
+
+        /**
+         * {@return the smoothed round trip to each reachable member, by id} It includes the time in network queues. A
+         * member is absent until it has been measured, and while it runs an earlier library version.
+         */
+        default Map<Integer, Duration> roundTrips() {
+            return Map.of();
+        }
+
+        /**
+         * {@return how far each other member is behind, by id} A member's lag is the time for which the oldest chosen
+         * slot that it has not applied has been waiting. A member that has never reported to this node is absent. The
+         * map is empty for a group on a host, where {@link HostStatus#backlog} has the lag.
+         */
+        default Map<Integer, Duration> lags() {
+            return Map.of();
+        }
+
+        /**
+         * {@return the conditions that currently slow down any member, including this node} The list is empty for a
+         * group on a host, where {@link HostStatus#catalog} has the slowdowns of the hosts.
+         */
+        default List<Slowdown> slowdowns() {
+            return List.of();
+        }
     }
 
     /** The node's view of the membership. */
@@ -266,6 +297,7 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.clearedUpTo,
                         from.waitingBytes,
                         from.executing,
+                        from.lag,
                         from.logTime,
                         from.rebuilding),
                 new SnapshotValues(from.snapshotSlot, from.snapshotTime, from.transfers),
@@ -284,7 +316,7 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.memoryBytesMax,
                         from.sessions,
                         from.framesDropped),
-                new PeerValues(from.connected),
+                new PeerValues(from.connected, from.roundTrips, from.lags, from.slowdowns),
                 new MemberValues(
                         from.awaitedFounders,
                         from.members,
@@ -384,6 +416,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .clearedUpTo(log().clearedUpTo())
                 .waitingBytes(log().waitingBytes())
                 .executing(log().executing())
+                .lag(log().lag())
                 .logTime(log().time())
                 .rebuilding(log().rebuilding())
                 .snapshotSlot(snapshot().slot())
@@ -403,6 +436,9 @@ public final class NodeStatus extends NodeStatusProperties {
                 .sessions(load().sessions())
                 .framesDropped(load().framesDropped())
                 .connected(peers().connected())
+                .roundTrips(peers().roundTrips())
+                .lags(peers().lags())
+                .slowdowns(peers().slowdowns())
                 .awaitedFounders(membership().awaitedFounders())
                 .members(membership().members(), membership().isSettled())
                 .zones(membership().zones())
@@ -575,6 +611,7 @@ public final class NodeStatus extends NodeStatusProperties {
             long clearedUpTo,
             long waitingBytes,
             Duration executing,
+            Duration lag,
             Instant time,
             boolean rebuilding)
             implements Log {
@@ -585,6 +622,7 @@ public final class NodeStatus extends NodeStatusProperties {
                     + executedSlot + ", cleared up to " + clearedUpTo
                     + (waitingBytes == 0 ? "" : ", " + waitingBytes + " bytes waiting to be applied")
                     + (executing.toMillis() < SHOWN_MILLIS ? "" : ", executing for " + executing.toMillis() + " ms")
+                    + (lag.toMillis() < SHOWN_MILLIS ? "" : ", " + lag.toMillis() + " ms behind")
                     + (rebuilding ? ", rebuilding" : "");
         }
     }
@@ -631,10 +669,24 @@ public final class NodeStatus extends NodeStatusProperties {
         }
     }
 
-    private record PeerValues(List<Integer> connected) implements Peers {
+    private record PeerValues(
+            List<Integer> connected,
+            Map<Integer, Duration> roundTrips,
+            Map<Integer, Duration> lags,
+            List<Slowdown> slowdowns)
+            implements Peers {
         @Override
         public String toString() {
-            return "connected " + connected;
+            return "connected " + connected + millis("round trips", roundTrips) + millis("lags", lags)
+                    + slowdowns.stream().map(one -> ", " + one.detail()).collect(Collectors.joining());
+        }
+
+        private static String millis(String name, Map<Integer, Duration> times) {
+            return times.isEmpty()
+                    ? ""
+                    : times.entrySet().stream()
+                            .map(time -> time.getKey() + "=" + time.getValue().toMillis())
+                            .collect(Collectors.joining(", ", ", " + name + " in ms {", "}"));
         }
     }
 

@@ -29,6 +29,7 @@ public final class NodeStatusBuilder {
     long clearedUpTo;
     long waitingBytes;
     Duration executing = Duration.ZERO;
+    Duration lag = Duration.ZERO;
     Instant logTime = Instant.EPOCH;
     boolean rebuilding;
     long snapshotSlot;
@@ -51,6 +52,9 @@ public final class NodeStatusBuilder {
     int sessions;
     long framesDropped;
     List<Integer> connected = List.of();
+    Map<Integer, Duration> roundTrips = Map.of();
+    Map<Integer, Duration> lags = Map.of();
+    List<Slowdown> slowdowns = List.of();
     List<Integer> members = List.of();
     boolean settled = true;
     List<Integer> awaitedFounders = List.of();
@@ -194,6 +198,16 @@ public final class NodeStatusBuilder {
      */
     public NodeStatusBuilder executing(Duration executing) {
         this.executing = Objects.requireNonNull(executing, "executing");
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Log#lag}. The default is zero.
+     *
+     * @return this builder
+     */
+    public NodeStatusBuilder lag(Duration lag) {
+        this.lag = Objects.requireNonNull(lag, "lag");
         return this;
     }
 
@@ -384,6 +398,36 @@ public final class NodeStatusBuilder {
      */
     public NodeStatusBuilder connected(List<Integer> connected) {
         this.connected = List.copyOf(connected);
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Peers#roundTrips}. The default is empty.
+     *
+     * @return this builder
+     */
+    public NodeStatusBuilder roundTrips(Map<Integer, Duration> roundTrips) {
+        this.roundTrips = Collections.unmodifiableMap(new TreeMap<>(roundTrips));
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Peers#lags}. The default is empty.
+     *
+     * @return this builder
+     */
+    public NodeStatusBuilder lags(Map<Integer, Duration> lags) {
+        this.lags = Collections.unmodifiableMap(new TreeMap<>(lags));
+        return this;
+    }
+
+    /**
+     * Sets {@link NodeStatus.Peers#slowdowns}. The default is empty.
+     *
+     * @return this builder
+     */
+    public NodeStatusBuilder slowdowns(List<Slowdown> slowdowns) {
+        this.slowdowns = List.copyOf(slowdowns);
         return this;
     }
 

@@ -5,12 +5,14 @@ import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Voter;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * uses.
  */
 final class StopSafetyRule {
+
+    /** A member that lags this much would delay commands noticeably if a quorum needed it. */
+    private static final Duration CATCH_UP_MAX = Duration.ofSeconds(2);
 
     private final NodeStatus furthest;
     private final List<Integer> members;
@@ -56,7 +61,14 @@ final class StopSafetyRule {
         if (!health.isReady()) {
             return health.problems().get(0).what();
         }
-        return lag > Diagnosis.LAG_MAX ? "it is " + lag + " slots behind member " + furthest.node() : null;
+        if (lag > Diagnosis.LAG_MAX) {
+            return "it is " + lag + " slots behind member " + furthest.node();
+        }
+        // A member with a slow link does not know how far behind it is, but the other members do.
+        Duration behind = responses.values().stream()
+                .map(other -> other.peers().lags().getOrDefault(status.node(), Duration.ZERO))
+                .reduce(status.log().lag(), BinaryOperator.maxBy(Comparator.naturalOrder()));
+        return lag > 0 && behind.compareTo(CATCH_UP_MAX) >= 0 ? "it is " + behind.toSeconds() + " s behind" : null;
     }
 
     private StopSafety result() {

@@ -6,6 +6,7 @@ import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.CertificateStatus.Certificate;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,24 @@ class StopSafetyTest {
                 assertThat(safety().isSafe()).as("%d of %d down", down, size).isEqualTo(size - down - 1 > size / 2);
             }
         }
+    }
+
+    @Test
+    void a_member_that_is_few_slots_but_many_seconds_behind_is_unavailable() {
+        cluster(3);
+        member(3).executedSlot(19_990).lag(Duration.ofMillis(300));
+        assertThat(safety().isSafe()).isTrue();
+
+        member(3).lag(Duration.ofSeconds(3));
+        assertThat(safety().isSafeToStop(2)).isFalse();
+        assertThat(safety().toString()).contains("3 s behind");
+
+        member(3).lag(Duration.ZERO); // Its link is slow, so only the others know.
+        member(1).lags(Map.of(3, Duration.ofSeconds(4)));
+        assertThat(safety().isSafeToStop(2)).isFalse();
+
+        member(3).executedSlot(20_000); // It has caught up since its last report.
+        assertThat(safety().isSafe()).isTrue();
     }
 
     @Test

@@ -6,9 +6,12 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -153,9 +156,15 @@ final class StatusCommand implements Callable<Integer> {
                                 + (host.moving() > 0 ? ", moving " + host.moving() : "")
                                 + (status.membership().isWitness() ? ", witness" : "") + "  catalog: ")
                 + role(target, status) + "  slot "
-                + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "") + "  "
+                + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "")
+                + (status.log().lag().toSeconds() > 0
+                        ? " (" + status.log().lag().toSeconds() + " s)"
+                        : "") + "  "
                 + (health.isReady() ? "ready" : "NOT READY")
                 + (status.log().rebuilding() ? ", rebuilding" : ""));
+        if (!status.peers().roundTrips().isEmpty()) {
+            output.line("   peers: " + peers(target, status.peers()));
+        }
         Set<Integer> unreached = members.unreached(status);
         if (!unreached.isEmpty() && !health.has(NodeHealth.Reason.HOSTS_UNREACHABLE)) {
             output.line("   cannot reach " + unreached.stream().map(target::id).toList());
@@ -169,6 +178,20 @@ final class StatusCommand implements Callable<Integer> {
         if (details) {
             output.line("   " + (host == null ? status : host));
         }
+    }
+
+    private static String peers(Target target, NodeStatus.Peers peers) {
+        List<String> all = new ArrayList<>();
+        peers.roundTrips().forEach((peer, roundTrip) -> {
+            Duration lag = peers.lags().get(peer);
+            all.add(String.format(Locale.ROOT, "%d at %.1f ms", target.id(peer), millis(roundTrip))
+                    + (lag == null ? "" : ", " + lag.toMillis() + " ms behind"));
+        });
+        return String.join("; ", all);
+    }
+
+    private static double millis(Duration time) {
+        return Math.round(time.toNanos() / 1e3) / 1e3;
     }
 
     private static String role(Target target, NodeStatus status) {
@@ -265,10 +288,36 @@ final class StatusCommand implements Callable<Integer> {
             json.writeNumber(ids.applyAsInt(peer));
         }
         json.writeEndArray();
+        json.writeNumberField("lagMillis", status.log().lag().toMillis());
+        write(json, ids, status.peers());
         json.writeNumberField("version", status.membership().ownVersion());
         if (!status.security().equals(SecurityStatus.NONE)) {
             write(json, status.security());
         }
+    }
+
+    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus.Peers peers) throws IOException {
+        json.writeArrayFieldStart("peers");
+        for (Map.Entry<Integer, Duration> peer : peers.roundTrips().entrySet()) {
+            json.writeStartObject();
+            json.writeNumberField("id", ids.applyAsInt(peer.getKey()));
+            json.writeNumberField("roundTripMillis", millis(peer.getValue()));
+            Duration lag = peers.lags().get(peer.getKey());
+            if (lag != null) {
+                json.writeNumberField("lagMillis", lag.toMillis());
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("slowdowns");
+        for (Slowdown slowdown : peers.slowdowns()) {
+            json.writeStartObject();
+            json.writeNumberField("member", slowdown.member());
+            json.writeStringField("cause", slowdown.cause().name());
+            json.writeStringField("detail", slowdown.detail());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
     }
 
     private static void write(JsonGenerator json, SecurityStatus security) throws IOException {

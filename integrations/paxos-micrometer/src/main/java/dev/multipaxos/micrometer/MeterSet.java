@@ -135,9 +135,13 @@ final class MeterSet {
      * Calls {@link #evict} for the given name with every registered value of the given tag. For example, with the tag
      * {@code peer}, it evicts the meter of every peer.
      */
-    void evictAll(String name, String tag) {
-        for (Meter meter : registry.find(name).tagKeys(tag).meters()) {
-            evict(name, Tags.of(tag, Objects.requireNonNull(meter.getId().getTag(tag))));
+    void evictAll(String name, String... keys) {
+        for (Meter meter : registry.find(name).tagKeys(keys).meters()) {
+            Tags own = Tags.empty();
+            for (String key : keys) {
+                own = own.and(key, Objects.requireNonNull(meter.getId().getTag(key)));
+            }
+            evict(name, own);
         }
     }
 

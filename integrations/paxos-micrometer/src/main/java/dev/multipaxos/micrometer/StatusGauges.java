@@ -4,11 +4,14 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.spi.DiskSpace;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -24,11 +27,14 @@ import org.slf4j.LoggerFactory;
 final class StatusGauges {
     private static final Logger LOG = LoggerFactory.getLogger(StatusGauges.class);
     private static final String PEER_CONNECTED = "paxos.peer.connected";
+    private static final String PEER_ROUND_TRIP = "paxos.peer.round.trip";
+    private static final String PEER_LAG = "paxos.peer.lag";
+    private static final String SLOWDOWN = "paxos.slowdown";
 
     private final StatusSource source;
     private final int self;
     private final MeterSet meterSet;
-    private final Map<Integer, Meter> peers = new HashMap<>(); // guarded by this
+    private final Map<Integer, List<Meter>> peers = new HashMap<>(); // guarded by this
     private boolean hasSeenChange; // guarded by this
 
     StatusGauges(StatusSource source, int self, MeterSet meterSet) {
@@ -43,6 +49,9 @@ final class StatusGauges {
         SecurityGauges.register(meterSet, "paxos.", () -> source.status().security());
         // An earlier node with the same tags may have registered gauges for members that have since left the cluster.
         meterSet.evictAll(PEER_CONNECTED, "peer");
+        meterSet.evictAll(PEER_ROUND_TRIP, "peer");
+        meterSet.evictAll(PEER_LAG, "peer");
+        meterSet.evictAll(SLOWDOWN, "peer", "cause");
     }
 
     private void role() {
@@ -267,7 +276,7 @@ final class StatusGauges {
     }
 
     /**
-     * Creates a connection gauge for each peer. The supplier reads the members from the node's current status. Has no
+     * Creates the gauges of each member. The supplier reads the members from the node's current status. Has no
      * effect if {@link #membersChanged} has already been called.
      */
     synchronized void initPeerGauges(Supplier<List<Integer>> members) {
@@ -285,27 +294,56 @@ final class StatusGauges {
         keepPeers(members);
     }
 
-    /** Keeps one gauge for each other member. */
+    /** Keeps the gauges of each member. */
     private void keepPeers(Collection<Integer> members) {
-
         peers.entrySet().removeIf(peer -> {
             boolean gone = !members.contains(peer.getKey());
             if (gone) {
-                meterSet.remove(peer.getValue());
+                peer.getValue().forEach(meterSet::remove);
             }
             return gone;
         });
-        for (int member : members) {
-            if (member != self && !peers.containsKey(member)) {
-                peers.put(
-                        member,
-                        meterSet.gauge(
-                                PEER_CONNECTED,
-                                null,
-                                "1 if the node can reach the member",
-                                Tags.of("peer", Integer.toString(member)),
-                                () -> reaches(source.status(), member)));
-            }
+        members.forEach(member -> peers.computeIfAbsent(member, this::memberGauges));
+    }
+
+    private List<Meter> memberGauges(int member) {
+        List<Meter> gauges = new ArrayList<>();
+        String id = Integer.toString(member);
+        for (Slowdown.Cause cause : Slowdown.Cause.values()) {
+            gauges.add(meterSet.gauge(
+                    SLOWDOWN,
+                    null,
+                    "1 for each condition that slows down a member, as this node sees it",
+                    Tags.of("peer", id, "cause", MeterSet.tagValue(cause)),
+                    () -> is(source.status().peers().slowdowns().stream()
+                            .anyMatch(one -> one.member() == member && one.cause() == cause))));
         }
+        if (member != self) {
+            Tags peer = Tags.of("peer", id);
+            gauges.add(meterSet.gauge(
+                    PEER_CONNECTED,
+                    null,
+                    "1 if the node can reach the member",
+                    peer,
+                    () -> reaches(source.status(), member)));
+            gauges.add(meterSet.gauge(
+                    PEER_ROUND_TRIP,
+                    "seconds",
+                    "Smoothed round trip to the member",
+                    peer,
+                    () -> secondsOf(source.status().peers().roundTrips(), member)));
+            gauges.add(meterSet.gauge(
+                    PEER_LAG,
+                    "seconds",
+                    "How long the oldest chosen slot that the member has not applied has been waiting",
+                    peer,
+                    () -> secondsOf(source.status().peers().lags(), member)));
+        }
+        return gauges;
+    }
+
+    private static double secondsOf(Map<Integer, Duration> times, int member) {
+        Duration time = times.get(member);
+        return time == null ? Double.NaN : time.toNanos() / 1e9;
     }
 }

@@ -7,6 +7,7 @@ import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.CertificateStatus;
@@ -51,6 +52,7 @@ public final class StatusText {
         put(fields, "clearedUpTo", status.log().clearedUpTo());
         put(fields, "waitingBytes", status.log().waitingBytes());
         put(fields, "executingMillis", status.log().executing().toMillis());
+        put(fields, "lagMillis", status.log().lag().toMillis());
         put(fields, "logTimeMillis", status.log().time().toEpochMilli());
         put(fields, "rebuilding", status.log().rebuilding());
         put(fields, "snapshotSlot", status.snapshot().slot());
@@ -81,6 +83,11 @@ public final class StatusText {
         put(fields, "diskUsableBytes", status.storage().disk().usableBytes());
         put(fields, "diskReason", status.storage().disk().reason());
         put(fields, "connected", list(status.peers().connected()));
+        putTimes(fields, "roundTripNanos", status.peers().roundTrips());
+        putTimes(fields, "peerLagNanos", status.peers().lags());
+        for (Slowdown slowdown : status.peers().slowdowns()) {
+            put(fields, "slowdown", slowdown.member() + " " + slowdown.cause() + " " + slowdown.detail());
+        }
         put(fields, "members", list(status.membership().members()));
         put(fields, "settled", status.membership().isSettled());
         put(fields, "awaitedFounders", list(status.membership().awaitedFounders()));
@@ -166,6 +173,10 @@ public final class StatusText {
         put(fields, "oldKeyFiles", encryption.oldKeyFiles());
         encryption.neededKeys().forEach(key -> put(fields, "neededKey", key));
         put(fields, "keyProblem", encryption.problem());
+    }
+
+    private static void putTimes(List<String> fields, String name, Map<Integer, Duration> times) {
+        times.forEach((member, time) -> put(fields, name, member + " " + time.toNanos()));
     }
 
     private static long time(NodeStatus status) {
@@ -309,6 +320,7 @@ public final class StatusText {
                 .clearedUpTo(fields.number("clearedUpTo"))
                 .waitingBytes(fields.number("waitingBytes"))
                 .executing(Duration.ofMillis(fields.number("executingMillis")))
+                .lag(Duration.ofMillis(fields.number("lagMillis")))
                 .logTime(Instant.ofEpochMilli(fields.number("logTimeMillis")))
                 .rebuilding(fields.flag("rebuilding"))
                 .snapshotSlot(fields.number("snapshotSlot"))
@@ -337,6 +349,9 @@ public final class StatusText {
                         fields.number("diskUsableBytes"),
                         fields.text("diskReason")))
                 .connected(fields.nodes("connected"))
+                .roundTrips(times(fields, "roundTripNanos"))
+                .lags(times(fields, "peerLagNanos"))
+                .slowdowns(slowdowns(fields))
                 .members(fields.nodes("members"), fields.flag("settled"))
                 .awaitedFounders(fields.nodes("awaitedFounders"))
                 .transfers(fields.transfers)
@@ -344,6 +359,29 @@ public final class StatusText {
                 .zones(zones(fields))
                 .security(security(fields))
                 .build();
+    }
+
+    private static Map<Integer, Duration> times(Fields fields, String name) {
+        Map<Integer, Duration> times = new HashMap<>();
+        for (String line : fields.all(name)) {
+            String[] words = words(line, 2);
+            times.put(Integer.valueOf(words[0]), Duration.ofNanos(Long.parseLong(words[1])));
+        }
+        return times;
+    }
+
+    /** Omits the causes that this library version does not know. */
+    private static List<Slowdown> slowdowns(Fields fields) {
+        List<Slowdown> slowdowns = new ArrayList<>();
+        for (String line : fields.all("slowdown")) {
+            String[] words = words(line, 3);
+            for (Slowdown.Cause cause : Slowdown.Cause.values()) {
+                if (cause.name().equals(words[1])) {
+                    slowdowns.add(new Slowdown(Integer.parseInt(words[0]), cause, words[2]));
+                }
+            }
+        }
+        return slowdowns;
     }
 
     private static Map<Integer, String> zones(Fields fields) {

@@ -133,7 +133,8 @@ final class AdminService implements AdminHandler {
             postpone(connection, asked);
             return;
         }
-        long timeoutNanos = TRANSFER_TIMEOUT_NANOS + leadership.leadershipTransfers().networkNanos();
+        long timeoutNanos =
+                TRANSFER_TIMEOUT_NANOS + leadership.leadershipTransfers().networkNanos();
         TransferLeadershipCall call =
                 new TransferLeadershipCall(requestBudget, asked.node(), clock.nowNanos() + timeoutNanos);
         CompletableFuture<Void> unused = call.future().handle((leader, failure) -> {

@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +99,7 @@ public final class EventLoop {
     private Participation participation = Participation.FULL;
     private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
     private long reportedExecuted;
+    private LongConsumer whileBlocked = nowNanos -> {};
 
     /** The components that the loop polls. */
     record Monitors(
@@ -136,6 +138,11 @@ public final class EventLoop {
     public void restrictBy(Participation checks) {
         participation = checks;
         frames.restrictBy(checks);
+    }
+
+    /** Sets a periodic task that the journal thread runs in the loop's place while the loop is blocked on the disk. */
+    public void runWhileBlocked(LongConsumer task) {
+        whileBlocked = task;
     }
 
     /** Makes the application's commands and reads wait until a joining node may serve them. */
@@ -309,6 +316,7 @@ public final class EventLoop {
      */
     void expireCalls() {
         long nowNanos = time.nanoTime();
+        whileBlocked.accept(nowNanos);
         expireCalls(nowNanos);
         for (LoopEvent<? super EventDispatcher> loopEvent : mailbox.waiting()) {
             if (loopEvent instanceof Call<?> call

@@ -49,6 +49,7 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.LeaseClock;
@@ -149,6 +150,7 @@ public final class GroupAssembly {
     private final AdmissionControl admissionControl;
     private final FitnessReports fitnessReports;
     private final LeaderFitness leaderFitness;
+    private final @Nullable SlowdownDetector slowdowns;
     private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
     private final FeedService feed;
@@ -215,7 +217,8 @@ public final class GroupAssembly {
                 journal,
                 handshake::isLagging,
                 environment.links(settings.timing(), clock));
-        flow = new FlowControl(outbox, handshake::levels, settings.timing(), settings.limits().ring());
+        flow = new FlowControl(
+                outbox, handshake::levels, settings.timing(), settings.limits().ring());
 
         ClientSession<ProposeCall<?>> session =
                 new ClientSession<>(wiring.sessions().window());
@@ -299,7 +302,8 @@ public final class GroupAssembly {
                         featureLevelUpgrade,
                         listener,
                         meters,
-                        new LeadershipTransfers.Parts(replica, driver, outbox, handshake, addresses, connected, fitnessReports)),
+                        new LeadershipTransfers.Parts(
+                                replica, driver, outbox, handshake, addresses, connected, fitnessReports)),
                 clock);
         admissionControl = new AdmissionControl(
                 settings,
@@ -322,6 +326,10 @@ public final class GroupAssembly {
                 new LeaderFitness.Parts(replica, addresses, leadership, admissionControl::isBehind),
                 fitnessReports,
                 clock);
+        slowdowns = environment.isHosted()
+                ? null
+                : new SlowdownDetector(
+                        replica, addresses, fitnessReports, batcher, requestBudget::rejected, clock.nowNanos());
         FeatureLevelMonitor levelMonitor = new FeatureLevelMonitor(
                 node,
                 new FeatureLevelMonitor.Parts(
@@ -471,7 +479,13 @@ public final class GroupAssembly {
                         divergenceDetector,
                         featureLevelUpgrade),
                 new EventLoop.Monitors(
-                        leadership, leaderFitness, admissionControl, levelMonitor, membershipMonitor, changes, witnessSnapshots),
+                        leadership,
+                        leaderFitness,
+                        admissionControl,
+                        levelMonitor,
+                        membershipMonitor,
+                        changes,
+                        witnessSnapshots),
                 frames,
                 events,
                 time,
@@ -889,6 +903,10 @@ public final class GroupAssembly {
 
     public LeaderFitness leaderFitness() {
         return leaderFitness;
+    }
+
+    public SlowdownDetector slowdowns() {
+        return Objects.requireNonNull(slowdowns, "the host's catalog detects the slowdowns of a hosted group");
     }
 
     public MembershipMonitor membershipMonitor() {

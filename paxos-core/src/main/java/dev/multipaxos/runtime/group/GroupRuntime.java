@@ -33,6 +33,7 @@ import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.leadership.TermTracker;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -50,6 +51,7 @@ import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -450,7 +452,9 @@ public final class GroupRuntime<C, R> {
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the published state dates from the last tick
-        boolean mayJoin = why == null && !environment.isHosted();
+        boolean runsAsNode = why == null && !environment.isHosted();
+        SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
+        boolean lags = why == null && executed < view.knownUpTo();
         return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
@@ -463,6 +467,7 @@ public final class GroupRuntime<C, R> {
                 .clearedUpTo(view.clearedUpTo())
                 .waitingBytes(assembly.apply().backlogBytes())
                 .executing(why == null ? assembly.loop().executing() : Duration.ZERO)
+                .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && assembly.snapshots().isRebuilding())
                 .snapshotSlot(snapshot.slot())
@@ -479,6 +484,9 @@ public final class GroupRuntime<C, R> {
                 .sessions(assembly.execution().sessionCount())
                 .transfers(assembly.transfers().view())
                 .connected(List.copyOf(assembly.gate().connected()))
+                .roundTrips(why == null ? roundTrips() : Map.of())
+                .lags(slow.lags())
+                .slowdowns(slow.slowdowns())
                 .framesDropped(assembly.mailbox().dropped() + assembly.loop().framesRefused())
                 .port(environment.port())
                 .storageId(identity.storageId())
@@ -495,8 +503,8 @@ public final class GroupRuntime<C, R> {
                 .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
                 .ownVersion(settings.version())
-                .joining(mayJoin ? assembly.automaticMembership().joining() : "")
-                .unlisted(mayJoin ? assembly.automaticMembership().unlisted() : List.of())
+                .joining(runsAsNode ? assembly.automaticMembership().joining() : "")
+                .unlisted(runsAsNode ? assembly.automaticMembership().unlisted() : List.of())
                 .valueBytes(assembly.valueBytesMax())
                 .origin(
                         identity.founding().origin() == null
@@ -504,6 +512,17 @@ public final class GroupRuntime<C, R> {
                                 : identity.founding().origin().text())
                 .failure(why == null ? null : why.cause())
                 .build();
+    }
+
+    private Map<Integer, Duration> roundTrips() {
+        Map<Integer, Duration> roundTrips = new HashMap<>();
+        for (int peer : assembly.gate().connected()) {
+            long nanos = assembly.links().roundTripNanos(peer);
+            if (nanos > 0) {
+                roundTrips.put(peer, Duration.ofNanos(nanos));
+            }
+        }
+        return roundTrips;
     }
 
     private static Map<Integer, String> zones(Configuration members) {

@@ -148,7 +148,8 @@ record HostAssembly(
     }
 
     LeaderBalancer.Parts forLeaderBalancer() {
-        return new LeaderBalancer.Parts(catalog, herald, self(), timing(), catalogNode().assembly().fitnessReports());
+        return new LeaderBalancer.Parts(
+                catalog, herald, self(), timing(), catalogNode().assembly().fitnessReports());
     }
 
     Peers.Parts forPeers() {

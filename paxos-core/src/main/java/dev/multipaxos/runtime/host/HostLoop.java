@@ -113,6 +113,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
         this.peers = new Peers(parts.forPeers());
         parts.catalogNode().assembly().fitnessReports().watchDisk(parts.storage()::writingNanos);
+        parts.catalogNode().assembly().slowdowns().watchRejections(parts.requestBudget()::rejected);
         this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());

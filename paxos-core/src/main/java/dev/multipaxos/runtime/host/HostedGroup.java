@@ -295,6 +295,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         GroupAssembly parts = node.assembly();
         WorkerPools pools = host.workerPools();
         parts.fitnessReports().share(host.catalogNode().assembly().fitnessReports(), Placement::hostOf);
+        parts.leaderFitness().reportTo(host.catalogNode().assembly().slowdowns()::onGroupFinding);
         storage = part;
         running = new RunningGroup(
                 loop,

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class LeaderBalancer {
 
     /** The components of the host that this class uses. */
-    record Parts(Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing, FitnessReports fitness) {}
+    record Parts(
+            Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing, FitnessReports fitness) {}
 
     private static final int TRANSFERS_MAX = 100;
 

@@ -86,7 +86,9 @@ public final class AdmissionControl {
 
     /** {@return whether this node must not propose values now} */
     public boolean holdsProposals(long nowNanos) {
-        return isBehind() || parts.environment().isPaused(nowNanos) || parts.fitness().holdsProposals();
+        return parts.fitness().holdsProposals()
+                || isBehind()
+                || parts.environment().isPaused(nowNanos);
     }
 
     /** {@return whether the disk is too full for more commands} */

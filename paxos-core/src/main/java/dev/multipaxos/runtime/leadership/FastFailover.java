@@ -31,7 +31,12 @@ public final class FastFailover {
     private final PeerDiskStatus disks;
     private final FitnessReports fitness;
 
-    public FastFailover(Driver driver, AddressBook addresses, Supplier<Set<Integer>> connected, PeerDiskStatus disks, FitnessReports fitness) {
+    public FastFailover(
+            Driver driver,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            PeerDiskStatus disks,
+            FitnessReports fitness) {
         this.driver = driver;
         this.addresses = addresses;
         this.connected = connected;

@@ -99,7 +99,11 @@ public final class FitnessReports {
 
     /** {@return whether the process must hold back its proposals, because it is measuring its links} */
     public boolean holdsProposals() {
-        return machine.isDraining();
+        LinkDrain drain = machine.drain();
+        if (drain.isActive() && replica.slotsInFlight() > 0) {
+            drain.onInFlight(clock.nowNanos());
+        }
+        return drain.isActive();
     }
 
     /** {@return how long the oldest slot that is chosen and not applied has waited} Any thread may call this. */
@@ -128,7 +132,7 @@ public final class FitnessReports {
             return;
         }
         machine.sample(nowNanos);
-        if (machine.endDrain(nowNanos)) {
+        if (machine.drain().end(nowNanos)) {
             request();
         } else if (nowNanos - periodNanos >= rules.periodNanos()) {
             periodNanos = nowNanos;
@@ -233,8 +237,8 @@ public final class FitnessReports {
     }
 
     private Candidate candidate(int member, boolean may, Fitness.Apply apply, Fitness.Machine measured) {
-        long quorumNanos = quorumNanos(
-                member, process -> measured.distanceNanos().getOrDefault(process, DistanceTracker.UNKNOWN));
+        long quorumNanos =
+                quorumNanos(member, process -> measured.distanceNanos().getOrDefault(process, DistanceTracker.UNKNOWN));
         return new Candidate(member, may, apply, measured, quorumNanos);
     }
 

@@ -48,7 +48,8 @@ public final class LeaderFitness {
     private final FitnessReports reports;
     private final FitnessRules rules;
     private final TurnClock clock;
-    private final TransferRateLimit transfers; // Counts the transfers of all members, in case slowness follows the role.
+    private final TransferRateLimit
+            transfers; // Counts the transfers of all members, in case slowness follows the role.
     private final TransferRateLimit hangTransfers; // Counts only this member's attempts.
     private Consumer<Slowdown> findings = finding -> {};
 
@@ -235,9 +236,9 @@ public final class LeaderFitness {
         if (comparison == null || comparison.cause() != Cause.LEADER_DISTANT) {
             return true;
         }
-        MachineMonitor machine = reports.machine();
-        machine.drain(reports.own().quorumNanos(), nowNanos);
-        long drainedNanos = reports.quorumNanos(self, peer -> machine.drainedNanos(peer, nowNanos));
+        LinkDrain drain = reports.machine().drain();
+        drain.begin(reports.own().quorumNanos(), nowNanos);
+        long drainedNanos = reports.quorumNanos(self, peer -> drain.distanceNanos(peer, nowNanos));
         Candidate other = reports.of(comparison.better(), nowNanos);
         return other != null && FitnessRules.isFarther(drainedNanos, other.quorumNanos());
     }

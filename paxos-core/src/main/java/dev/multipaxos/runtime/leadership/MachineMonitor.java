@@ -13,22 +13,13 @@ import org.jspecify.annotations.Nullable;
  * Measures the part of a member's fitness that all groups of a process share: the disk, the distances to the other
  * processes, and the load of the apply threads. Also holds the same measurements of the other processes. Owned by the
  * event loop.
- *
- * <p>A leader's own proposals can fill its links, which then look long, and would look just as long to its successor.
- * Before a leader gives up for distance, the process therefore <i>drains</i> its links: it holds back proposals for one
- * round trip, and then measures again.
  */
 final class MachineMonitor {
-    /** The links are drained at most once in this many windows. The result is valid for as long. */
-    private static final int DRAIN_WINDOWS = 10;
-
-    /** The longest pause for draining, in windows. */
-    private static final int DRAIN_WINDOWS_MAX = 2;
-
     private final FitnessRules rules;
     private final Map<Integer, DistanceTracker> links = new TreeMap<>();
     private final Map<Integer, Fitness.Machine> peers = new TreeMap<>();
     private final LongAdder applyNanos = new LongAdder();
+    private final LinkDrain drain;
     private LongSupplier writingNanos;
     private Fitness.Machine own = Fitness.Machine.UNKNOWN; // As of the last period, which is what the peers know.
 
@@ -40,15 +31,12 @@ final class MachineMonitor {
     private long diskDelayNanos;
     private double applyShare;
 
-    private boolean isDraining;
-    private long drainedNanos; // When the last drain ended, or when the current one ends.
-
     MachineMonitor(FitnessRules rules, LongSupplier writingNanos, long nowNanos) {
         this.rules = rules;
         this.writingNanos = writingNanos;
         this.sampledNanos = nowNanos;
         this.windowNanos = nowNanos;
-        this.drainedNanos = nowNanos - DRAIN_WINDOWS * rules.windowNanos();
+        this.drain = new LinkDrain(rules, links);
     }
 
     /** Replaces the source of the duration of the write in progress. */
@@ -109,6 +97,10 @@ final class MachineMonitor {
         return own.distanceNanos().containsKey(peer) ? peers.get(peer) : null;
     }
 
+    LinkDrain drain() {
+        return drain;
+    }
+
     LongAdder applyNanos() {
         return applyNanos;
     }
@@ -116,39 +108,5 @@ final class MachineMonitor {
     /** {@return the share of one thread that the state machines spent on expensive commands in the last window} */
     double applyShare() {
         return applyShare;
-    }
-
-    // ---- draining
-
-    /** Starts to drain the links, unless that was done recently. */
-    void drain(long roundTripNanos, long nowNanos) {
-        if (!isDraining
-                && nowNanos - drainedNanos >= DRAIN_WINDOWS * rules.windowNanos()
-                && roundTripNanos <= DRAIN_WINDOWS_MAX * rules.windowNanos()) {
-            isDraining = true;
-            drainedNanos = nowNanos + roundTripNanos;
-        }
-    }
-
-    boolean isDraining() {
-        return isDraining;
-    }
-
-    /** Ends a drain if that is due. If the result is true, the caller must request reports before it proposes again. */
-    boolean endDrain(long nowNanos) {
-        if (!isDraining || nowNanos - drainedNanos < 0) {
-            return false;
-        }
-        isDraining = false;
-        links.values().forEach(link -> link.onDrained(nowNanos));
-        return true;
-    }
-
-    /** {@return the distance to a peer after the last drain, if that drain is recent} */
-    long drainedNanos(int peer, long nowNanos) {
-        DistanceTracker link = links.get(peer);
-        return link == null || isDraining || nowNanos - drainedNanos >= DRAIN_WINDOWS * rules.windowNanos()
-                ? DistanceTracker.UNKNOWN
-                : link.drainedNanos();
     }
 }

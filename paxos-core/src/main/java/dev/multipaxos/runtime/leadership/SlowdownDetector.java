@@ -5,6 +5,8 @@ import static dev.multipaxos.runtime.leadership.SlowdownText.time;
 import dev.multipaxos.Slowdown;
 import dev.multipaxos.Slowdown.Cause;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.Load;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
@@ -59,6 +61,7 @@ public final class SlowdownDetector {
     private final Replica replica;
     private final AddressBook addresses;
     private final FitnessReports reports;
+    private final Batcher batcher;
     private final FitnessRules rules;
     private final Map<Key, Finding> findings = new TreeMap<>(Key.ORDER);
     private final Map<Integer, LagTracker> peerLags = new TreeMap<>();
@@ -74,12 +77,18 @@ public final class SlowdownDetector {
      * @param rejections supplies the number of requests that the process has rejected because of overload
      */
     public SlowdownDetector(
-            Replica replica, AddressBook addresses, FitnessReports reports, LongSupplier rejections, long nowNanos) {
+            Replica replica,
+            AddressBook addresses,
+            FitnessReports reports,
+            Batcher batcher,
+            LongSupplier rejections,
+            long nowNanos) {
         this.self = replica.self();
         this.replica = replica;
         this.addresses = addresses;
         this.reports = reports;
         this.rules = reports.rules();
+        this.batcher = batcher;
         this.rejections = rejections;
         this.nowNanos = nowNanos;
     }
@@ -99,6 +108,12 @@ public final class SlowdownDetector {
         if (slowdown.cause() == Cause.APPLY_SLOW) {
             add(slowdown, 0, GROUP_FINDING_WINDOWS * rules.windowNanos());
         }
+    }
+
+    /** Reports a connection that was replaced because it had gone silent. */
+    public void onSilentConnection(int peer) {
+        String detail = "a connection to member " + peer + " went silent, and was replaced";
+        add(new Slowdown(peer, Cause.LINK_SILENT, detail), 0, EVENT_WINDOWS * rules.windowNanos());
     }
 
     /** Updates the results once per period. */
@@ -136,7 +151,8 @@ public final class SlowdownDetector {
         Key key = new Key(slowdown.member(), slowdown.cause());
         Finding before = findings.get(key);
         long fromNanos = before == null ? nowNanos + afterWindows * rules.windowNanos() : before.fromNanos();
-        findings.put(key, new Finding(slowdown, fromNanos, nowNanos + forNanos));
+        long untilNanos = nowNanos + (before == null ? forNanos : Math.max(forNanos, before.untilNanos() - nowNanos));
+        findings.put(key, new Finding(slowdown, fromNanos, untilNanos));
     }
 
     private void checkMember(Candidate one, List<Candidate> all) {
@@ -198,7 +214,9 @@ public final class SlowdownDetector {
     private void checkLoad() {
         long total = rejections.getAsLong();
         if (total > rejected) {
-            String detail = "member " + self + " is overloaded, and has rejected " + total + " requests since it started";
+            Load load = batcher.load(nowNanos);
+            String detail = "member " + self + " is overloaded, and has rejected " + total
+                    + " requests since it started" + (load.isOverloaded() ? ": " + load.describe() : "");
             add(new Slowdown(self, Cause.OVERLOADED, detail), 0, EVENT_WINDOWS * rules.windowNanos());
         }
         rejected = total;

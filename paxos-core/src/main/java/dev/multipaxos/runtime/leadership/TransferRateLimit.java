@@ -2,7 +2,10 @@ package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.retry.Backoff;
 
-/** Spaces out leadership transfers. The pause doubles while transfers keep following each other. Not thread-safe. */
+/**
+ * Spaces out leadership transfers, or the measurements that precede them. The pause doubles while they keep following
+ * each other. Not thread-safe.
+ */
 final class TransferRateLimit {
     /** Earlier transfers are forgotten after this multiple of the current pause. */
     private static final int REMEMBERED = 4;

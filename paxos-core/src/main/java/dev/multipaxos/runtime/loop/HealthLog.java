@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
  * certificates and keys: first when a problem appears, and then once an hour. Warnings about the rest of the cluster,
- * such as unreachable members or groups without a leader, are combined into one line. That line is logged when a new
+ * such as unreachable or slow members and overload, are combined into one line. That line is logged when a new
  * kind of problem has outlasted the grace period, and then every ten minutes. Not thread-safe.
  */
 public final class HealthLog {
@@ -38,6 +38,9 @@ public final class HealthLog {
     private static final Set<NodeHealth.Reason> EXPLAIN_ALL_WARNINGS =
             Set.of(NodeHealth.Reason.AWAITS_FOUNDERS, NodeHealth.Reason.NO_LEADER, NodeHealth.Reason.GROUPS_OPENING);
 
+    private static final Set<NodeHealth.Reason> SLOWDOWNS =
+            Set.of(NodeHealth.Reason.MEMBERS_SLOW, NodeHealth.Reason.LINKS_SLOW, NodeHealth.Reason.BUSY);
+
     private final String subject;
     private final String healthyState;
     private final long intervalNanos;
@@ -50,6 +53,7 @@ public final class HealthLog {
     private final Map<NodeHealth.Reason, Long> seenSinceNanos = new EnumMap<>(NodeHealth.Reason.class);
     private final Set<NodeHealth.Reason> reported = EnumSet.noneOf(NodeHealth.Reason.class);
     private boolean hasReported;
+    private boolean wasOnlySlow; // whether the last line about the cluster had only slowdowns
     private long reportedNanos;
 
     public HealthLog(int node, Supplier<NodeHealth> health, long nowNanos) {
@@ -117,18 +121,20 @@ public final class HealthLog {
             reported.addAll(seenSinceNanos.keySet());
             reportedNanos = nowNanos;
             hasReported = true;
+            wasOnlySlow = SLOWDOWNS.containsAll(reported);
             LOG.warn(
                     "{}: {}",
                     subject,
                     problems.stream().map(NodeHealth.Problem::toString).collect(Collectors.joining("; ")));
         } else if (hasReported && problems.isEmpty() && now.isReady()) {
             hasReported = false;
-            LOG.info("{}: {} again", subject, healthyState);
+            LOG.info("{}: {} again", subject, wasOnlySlow ? "all members and links keep up" : healthyState);
         }
     }
 
     private static boolean isClusterWarning(NodeHealth.Reason reason) {
         return (reason.isHostOnly() && !reason.keepsFromWork())
+                || SLOWDOWNS.contains(reason)
                 || reason == NodeHealth.Reason.MEMBERS_UNREACHABLE
                 || reason == NodeHealth.Reason.ADDRESSES_INCOMPLETE;
     }

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.leadership.LeaderPriority;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.HealthLog;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
@@ -45,6 +46,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private final IsolationDetector isolationDetector;
     private final LeaderPriority leaderPriority;
     private final PeerDiskStatus disks;
+    private final SlowdownDetector slowdowns;
     private final @Nullable HealthLog health; // null for the catalog of a host, because the host logs its own health
     private final long tickNanos;
     private final int ticksPerTurnMax;
@@ -95,6 +97,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.admissionControl(),
                 now);
         this.disks = parts.admissionControl().disks();
+        this.slowdowns = parts.slowdowns();
         this.health = settings.group() == BootstrapConfig.CATALOG
                 ? null
                 : new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime());
@@ -103,6 +106,9 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         this.tickedNanos = now;
         this.sweptNanos = now;
         loop.restrictBy(seedCheck);
+        if (health != null) {
+            loop.runWhileBlocked(health::logIfDue);
+        }
         AutomaticJoin join = automaticMembership.join();
         if (join != null) {
             loop.holdCallsFor(join);
@@ -167,6 +173,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         isolationDetector.sweep(loop.lastFrameNanos());
         leaderPriority.sweep(nowNanos);
         disks.sweep();
+        slowdowns.sweep(nowNanos);
         automaticMembership.sweep(nowNanos);
         if (health != null) {
             health.logIfDue(nowNanos);

@@ -282,7 +282,8 @@ public final class NodeRuntime<C, R> {
                 new RequestBudget(1, 0); // a separate budget, so that pending calls cannot block the transfer
         own.enter(1, 0);
         long patience = Math.min(
-                        TRANSFER_TIMEOUT_NANOS, 2 * settings.timing().electionTimeout().toNanos())
+                        TRANSFER_TIMEOUT_NANOS,
+                        2 * settings.timing().electionTimeout().toNanos())
                 + LeadershipTransfers.networkNanos(assembly.links());
         TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + patience);
         CompletableFuture<Integer> another = call.future();

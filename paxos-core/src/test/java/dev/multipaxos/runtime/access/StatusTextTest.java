@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.CertificateStatus;
@@ -64,7 +65,10 @@ class StatusTextTest {
                 case "Instant" -> Instant.ofEpochMilli(number);
                 case "DiskSpace" -> new DiskSpace(DiskSpace.Level.LOW, number, "the disk of /var/lib is nearly full");
                 case "String" -> "restored from somewhere";
-                case "Map" -> Map.of(1, "east", 2, "west", 9, "north");
+                case "Map" ->
+                    setter.getName().equals("zones")
+                            ? Map.of(1, "east", 2, "west", 9, "north")
+                            : Map.of(2, Duration.ofNanos(number), 9, Duration.ofSeconds(number));
                 case "SecurityStatus" ->
                     new SecurityStatus(
                             new CertificateStatus(
@@ -74,7 +78,9 @@ class StatusTextTest {
                 case "List" ->
                     setter.getName().equals("transfers")
                             ? List.of(new SnapshotTransfer(1, 2, 3, 4, 5), new SnapshotTransfer(2, 3, 4, 5, 6))
-                            : List.of(number, number + 1);
+                            : setter.getName().equals("slowdowns")
+                                    ? List.of(new Slowdown(2, Slowdown.Cause.DISK_SLOW, "the disk of member 2 is slow"))
+                                    : List.of(number, number + 1);
                 default -> throw new AssertionError("the test needs a sample value for " + setter);
             };
         }
@@ -83,10 +89,12 @@ class StatusTextTest {
 
     @Test
     void unknown_fields_are_ignored_and_missing_fields_are_empty() {
-        NodeStatus read = StatusText.read("role LEADER\nnode 3\ndiskLevel PLENTY\nmood good");
+        NodeStatus read =
+                StatusText.read("role LEADER\nnode 3\ndiskLevel PLENTY\nmood good\nslowdown 2 SLEEPY it yawns");
 
         assertThat(read.node()).isEqualTo(3);
         assertThat(read.isLeader()).isTrue();
+        assertThat(read.peers().slowdowns()).isEmpty();
         assertThat(read.log().rebuilding()).isFalse();
         assertThat(read.membership().members()).isEmpty();
         assertThatThrownBy(() -> StatusText.read("nonsense")).hasMessageContaining("nonsense");

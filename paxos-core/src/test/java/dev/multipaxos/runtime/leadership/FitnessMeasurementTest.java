@@ -1,0 +1,120 @@
+package dev.multipaxos.runtime.leadership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.runtime.execution.ResultSink;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.peer.ControlMessage.Fitness.Echo;
+import org.junit.jupiter.api.Test;
+
+/** Tests the measurements on which the comparison of members relies. */
+class FitnessMeasurementTest {
+    private static final long MILLI = 1_000_000;
+
+    private static final class Clock implements TimeSource {
+        private long nanos = 1;
+        private int reads;
+
+        @Override
+        public long nanoTime() {
+            reads++;
+            return nanos;
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return 0;
+        }
+    }
+
+    private final Clock clock = new Clock();
+
+    /** {@return a timer for slots of 100 commands} */
+    @SuppressWarnings("NullAway") // The timer only passes the command on.
+    private ApplyTimer timer(long commandNanos) {
+        return new ApplyTimer(
+                (slot, value, sink) -> {
+                    for (int i = 0; i < 100; i++) {
+                        clock.nanos += commandNanos;
+                        sink.ended(null, Status.OK, Bytes.EMPTY);
+                    }
+                },
+                clock);
+    }
+
+    @SuppressWarnings("NullAway") // The timer only passes the value on.
+    private static void execute(ApplyTimer timer, ResultSink sink) {
+        timer.execute(1, null, sink);
+    }
+
+    @Test
+    void slow_callbacks_do_not_count_as_a_slow_state_machine() {
+        ApplyTimer timer = timer(1_000);
+        ResultSink callbacks = (command, status, answer) -> clock.nanos += MILLI;
+        execute(timer, callbacks);
+        long before = timer.totalNanos();
+
+        execute(timer, callbacks);
+
+        assertThat(timer.totalNanos() - before).isEqualTo(100 * 1_000);
+    }
+
+    @Test
+    void cheap_commands_cost_no_clock_reads() {
+        execute(timer(1_000), ResultSink.NONE);
+
+        assertThat(clock.reads).isEqualTo(2);
+    }
+
+    @Test
+    void the_first_slot_after_an_idle_hour_has_no_lag() {
+        LagTracker lag = new LagTracker();
+        lag.update(5, 5, 0);
+
+        assertThat(lag.update(6, 5, 3_600_000 * MILLI)).isZero();
+    }
+
+    @Test
+    void a_member_that_follows_at_a_constant_delay_has_that_lag() {
+        LagTracker lag = new LagTracker();
+        for (long millis = 0; millis < 60_000; millis += 20) { // One slot is chosen per millisecond.
+            long nanos = lag.update(millis, Math.max(0, millis - 8_000), millis * MILLI);
+            if (millis > 10_000) {
+                assertThat(nanos).isBetween(6_900 * MILLI, 8_020 * MILLI);
+            }
+        }
+    }
+
+    @Test
+    void a_distance_excludes_the_time_that_the_peer_held_the_report_and_ignores_a_pause() {
+        DistanceTracker link = new DistanceTracker(0);
+        link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), 1 + 280 * MILLI);
+        link.onEcho(new Echo(9, link.echo(300 * MILLI).sentNanos(), 0), 2_000 * MILLI);
+
+        assertThat(link.recentNanos()).isEqualTo(80 * MILLI);
+    }
+
+    @Test
+    void an_echo_from_an_earlier_run_is_ignored() {
+        DistanceTracker link = new DistanceTracker(1_000 * MILLI);
+        link.onEcho(new Echo(7, 999 * MILLI, 0), 1_001 * MILLI);
+        link.onEcho(new Echo(9, 5_000 * MILLI, 0), 1_002 * MILLI);
+
+        assertThat(link.recentNanos()).isEqualTo(DistanceTracker.UNKNOWN);
+    }
+
+    @Test
+    void the_distance_to_a_quorum_follows_the_quorum_system() {
+        Configuration majority = Configuration.majority(1, 2, 3, 4, 5);
+        Configuration flexible = new Configuration(new Quorums(5, 4, 2), 1, 2, 3, 4, 5);
+
+        assertThat(FitnessRules.quorumNanos(majority, 5, member -> member)).isEqualTo(2);
+        assertThat(FitnessRules.quorumNanos(flexible, 5, member -> member)).isEqualTo(1);
+        assertThat(FitnessRules.quorumNanos(majority, 5, member -> member == 1 ? 1 : DistanceTracker.UNKNOWN))
+                .isEqualTo(DistanceTracker.UNKNOWN);
+    }
+}
