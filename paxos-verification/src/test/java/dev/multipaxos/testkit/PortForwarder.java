@@ -102,8 +102,12 @@ final class PortForwarder implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        server.close();
+    public void close() {
+        try {
+            server.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         sockets.forEach(this::close);
     }
 }

@@ -56,6 +56,12 @@ class RelayedClientsTest {
     private final Set<String> senders = ConcurrentHashMap.newKeySet();
     private int[] ports = new int[0];
 
+    /** The forwarders through which the other members reach a member. Closing one looks like a crash. */
+    private final Map<Integer, PortForwarder> fronts = new ConcurrentHashMap<>();
+
+    /** Runs at the start of each query. */
+    private volatile Runnable onQuery = () -> {};
+
     @TempDir
     private Path directory;
 
@@ -99,7 +105,8 @@ class RelayedClientsTest {
     private Transport rerouted(Transport transport) {
         InvocationHandler handler = (self, method, arguments) -> {
             if (method.getName().equals("connect")) {
-                arguments[1] = real((int) arguments[0]);
+                PortForwarder front = fronts.get((int) arguments[0]);
+                arguments[1] = front == null ? real((int) arguments[0]) : front.address();
             }
             return method.invoke(transport, arguments);
         };
@@ -194,6 +201,45 @@ class RelayedClientsTest {
         assertThat(client.propose(1L).join()).isEqualTo(sum + 1);
     }
 
+    /** Closes a forwarder during the next query. */
+    private void crashDuringQuery(PortForwarder victim) {
+        onQuery = () -> {
+            onQuery = () -> {};
+            victim.close();
+        };
+    }
+
+    @Test
+    void the_crash_of_a_member_behind_a_relay_ends_the_retries_of_its_read() throws IOException {
+        for (int id : List.of(1, 2, 3)) {
+            fronts.put(id, closeLater(new PortForwarder(() -> ports[id])));
+        }
+        startNodes();
+        int leader = leader();
+        PaxosClient<Long, Long> client = closeLater(client(real(leader % 3 + 1)).start());
+        client.propose(1L).join();
+
+        crashDuringQuery(Objects.requireNonNull(fronts.get(leader)));
+
+        assertThatThrownBy(() -> client.read(Consistency.LINEARIZABLE, 0L).join())
+                .hasMessageContaining("The request may be the cause");
+    }
+
+    @Test
+    void the_crash_of_a_relay_does_not_count_against_a_read() throws IOException {
+        startNodes();
+        int follower = leader() % 3 + 1;
+        PortForwarder relay = closeLater(new PortForwarder(() -> ports[follower]));
+        PortForwarder spare = closeLater(new PortForwarder(() -> PortForwarder.NOWHERE));
+        PaxosClient<Long, Long> client = closeLater(client(relay.address(), spare.address()).start());
+        client.propose(1L).join();
+        spare.target = () -> ports[follower % 3 + 1];
+
+        crashDuringQuery(relay);
+
+        assertThat(client.read(Consistency.LINEARIZABLE, 0L).join()).isEqualTo(1);
+    }
+
     @Test
     void the_authorizer_and_admit_see_the_certificate_name_of_a_relayed_client() throws Exception {
         assumeTrue(CertificateAuthority.isAvailable());
@@ -275,6 +321,12 @@ class RelayedClientsTest {
     }
 
     private final class AdmittingCounter extends Counter implements AdmittingStateMachine<Long, Long> {
+        @Override
+        public Long query(Long ignored) {
+            onQuery.run();
+            return sum;
+        }
+
         @Override
         public Long admit(Sender sender, Long command) {
             if (command > 0) {

@@ -11,9 +11,9 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.ClientThread;
 import dev.multipaxos.transport.netty.client.RemoteCalls;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.routing.HostCluster;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.time.Duration;
@@ -181,7 +181,8 @@ public final class HostClient implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Sets the hosts to contact first. A subset is enough, because the client discovers the others.
+         * Sets the hosts to contact first. A subset is enough, because the client discovers the others. The
+         * address of a load balancer works too: any host relays the connection to a host that the client cannot reach.
          *
          * @param servers the addresses, each as {@code host:port}
          * @return this
@@ -203,8 +204,9 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets how long the client waits for any response from a group before it tries another host. The default is 1
-         * s, and the interval doubles with each consecutive retry.
+         * Sets how long the client waits for a silent host before it tries another. The default is 1 s, and the
+         * interval doubles with each consecutive retry. Two round trips and the transfer of a large frame do not count.
+         * If a slow leader confirms that it still leads, the client waits for up to 16 intervals.
          *
          * @param retryInterval the interval
          * @return this

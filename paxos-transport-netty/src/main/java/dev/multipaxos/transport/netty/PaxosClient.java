@@ -12,12 +12,12 @@ import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
 import dev.multipaxos.transport.netty.client.ClientChange;
-import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.ClientThread;
 import dev.multipaxos.transport.netty.client.ListCall;
 import dev.multipaxos.transport.netty.client.MembersCall;
 import dev.multipaxos.transport.netty.client.RemoteCalls;
 import dev.multipaxos.transport.netty.client.SubmitFrames;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.Certificates;
@@ -203,7 +203,8 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         }
 
         /**
-         * Sets the members to contact first. A subset is enough, because the client discovers the others.
+         * Sets the members to contact first. A subset is enough, because the client discovers the others. The
+         * address of a load balancer works too: any member relays the connection to a member that the client cannot reach.
          *
          * @param servers the addresses, each as {@code host:port}
          * @return this
@@ -225,9 +226,9 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         }
 
         /**
-         * Sets how long the client waits for any response before it tries another member. The default is 1 s, and the
-         * interval doubles with each consecutive retry. A shorter interval finds a new leader sooner. A longer interval
-         * puts less load on a cluster that is merely slow.
+         * Sets how long the client waits for a silent member before it tries another. The default is 1 s, and the
+         * interval doubles with each consecutive retry. Two round trips and the transfer of a large frame do not count.
+         * If a slow leader confirms that it still leads, the client waits for up to 16 intervals.
          *
          * @param retryInterval the interval
          * @return this

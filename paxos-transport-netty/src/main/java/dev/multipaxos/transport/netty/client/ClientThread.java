@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;

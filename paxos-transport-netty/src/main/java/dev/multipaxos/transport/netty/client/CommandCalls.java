@@ -6,6 +6,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;

@@ -1,46 +1,22 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.retry.AnsweredReads;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.transport.netty.client.connect.Dialer;
 import dev.multipaxos.transport.netty.io.EventLoops;
-import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.Resolver;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
-import java.net.InetSocketAddress;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
-/** Opens a client's connections on its event loop, and provides the clock and the timeouts for them. */
-public final class Connector {
-    /** How long an address may stay silent before the client also tries another. RFC 8305 recommends this value. */
-    public static final long HEAD_START_NANOS = 250_000_000;
-
-    private final ClientSettings settings;
+/** A client's {@link Dialer}, together with the state that all of its connections and groups share. */
+public final class Connector extends Dialer {
     private final StaleWatchWarning staleWatches = new StaleWatchWarning();
-    private final EventLoops loops;
-    private final EventLoop loop;
-    private final Resolver resolver;
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
     private final AnsweredReads answeredReads = new AnsweredReads();
-    private final Reachability reachability = new Reachability();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
-        this.settings = settings;
-        this.loops = loops;
-        this.loop = loop;
-        this.resolver = resolver;
+        super(settings, loops, loop, resolver);
         this.frames = new SubmitFrames(settings.frameBytesMax());
-    }
-
-    public ClientSettings settings() {
-        return settings;
-    }
-
-    public EventLoop loop() {
-        return loop;
     }
 
     /** {@return the frame builder that all connections share, so that no frame id is used twice} */
@@ -56,35 +32,8 @@ public final class Connector {
         return answeredReads;
     }
 
-    public Reachability reachability() {
-        return reachability;
-    }
-
-    public long nanoTime() {
-        return loops.nanoTime();
-    }
-
-    public long retryNanos() {
-        return settings.retryInterval().toNanos();
-    }
-
     public long idleNanos() {
-        return settings.keepAliveInterval().toNanos();
-    }
-
-    /** Resolves a server's name. The callback runs on the event loop, and receives null if the name is unknown. */
-    public void resolve(HostPort server, int attempt, Consumer<@Nullable InetSocketAddress> resolved) {
-        resolver.resolve(server, attempt, loop, (address, failure) -> resolved.accept(address));
-    }
-
-    public ChannelFuture connect(InetSocketAddress address, Consumer<Channel> initializer) {
-        return loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        initializer.accept(channel);
-                    }
-                })
-                .connect(address);
+        return settings().keepAliveInterval().toNanos();
     }
 
     StaleWatchWarning staleWatches() {

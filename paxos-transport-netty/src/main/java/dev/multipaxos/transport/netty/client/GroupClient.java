@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Objects;
 import java.util.function.Function;

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 
 /**
  * Decides when a client gives up on a presumed leader that does not respond to its calls. After half of the timeout,

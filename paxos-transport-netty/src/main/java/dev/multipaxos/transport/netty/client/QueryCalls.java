@@ -3,6 +3,8 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;

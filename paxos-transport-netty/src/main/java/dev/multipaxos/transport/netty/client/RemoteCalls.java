@@ -8,6 +8,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.client.ClientMessage;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,15 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.transport.netty.client.connect.ConnectionAttempt;
+import dev.multipaxos.transport.netty.client.connect.ConnectionRace;
+import dev.multipaxos.transport.netty.client.connect.ConnectionUser;
+import dev.multipaxos.transport.netty.client.connect.DirectSwitch;
+import dev.multipaxos.transport.netty.client.connect.ServerConnection;
+import dev.multipaxos.transport.netty.client.connect.ServerFate;
+import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
@@ -27,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
-public final class ServerLink implements ServerConnection.Listener, Route {
+public final class ServerLink implements ServerConnection.Listener, ConnectionUser, Route {
 
     /** Receives the link's events. After each event, the link makes the {@link ClientRuntime} send the queued calls. */
     public interface User {
@@ -291,12 +300,13 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         }
     }
 
-    boolean isClosed() {
+    @Override
+    public boolean isClosed() {
         return closed;
     }
 
-    /** Handles a race in which no attempt has succeeded. */
-    void onUnreachable(HostPort address, String why) {
+    @Override
+    public void onUnreachable(HostPort address, String why) {
         race = null;
         servers.failed(address);
         lastError = address + ": " + why;
@@ -304,8 +314,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         connectAfter(servers.pauseNanos());
     }
 
-    /** Starts to use the connection of a successful attempt to reach the server that is known by an address. */
-    void onConnected(HostPort address, ConnectionAttempt winner) {
+    @Override
+    public void onConnected(HostPort address, ConnectionAttempt winner) {
         race = null;
         server = address;
         fate = new ServerFate(connector, this, address, winner);
@@ -322,12 +332,13 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         onAdmitted(connection, winner.hello());
     }
 
-    boolean awaitsResponse() {
+    @Override
+    public boolean awaitsResponse() {
         return user.awaitsResponse();
     }
 
-    /** Replaces the relayed connection with a direct connection to the same member. */
-    void replaceConnection(ConnectionAttempt direct) {
+    @Override
+    public void replaceConnection(ConnectionAttempt direct) {
         runtime.runTask(() -> {
             ServerConnection relayed = Objects.requireNonNull(opened);
             Objects.requireNonNull(fate).onExplained();
@@ -336,6 +347,11 @@ public final class ServerLink implements ServerConnection.Listener, Route {
             user.onDisconnected();
             onConnected(server, direct);
         });
+    }
+
+    @Override
+    public void onRecovered(HostPort address) {
+        servers.recovered(address);
     }
 
     private void endDirectSwitch() {
@@ -411,8 +427,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         onProblem(server, PeerText.oneLine(problem), opened == null ? null : opened.channel());
     }
 
-    /** Records an error of a server, and logs it unless it is a repetition. */
-    void onProblem(HostPort address, String what, @Nullable Channel channel) {
+    @Override
+    public void onProblem(HostPort address, String what, @Nullable Channel channel) {
         servers.failed(address);
         lastError = address + ": " + what;
         String alike = Connection.withoutLocalPort(channel, lastError);

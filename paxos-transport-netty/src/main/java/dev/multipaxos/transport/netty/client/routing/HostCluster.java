@@ -2,13 +2,13 @@ package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
-import dev.multipaxos.transport.netty.client.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
-import dev.multipaxos.transport.netty.client.ServerFate;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
-import dev.multipaxos.transport.netty.client.Target;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.transport.netty.client.connect.ServerFate;
+import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;

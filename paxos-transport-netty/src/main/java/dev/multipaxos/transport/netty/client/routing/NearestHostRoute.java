@@ -1,11 +1,11 @@
 package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.transport.netty.client.ClientCall;
-import dev.multipaxos.transport.netty.client.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
-import dev.multipaxos.transport.netty.client.ServerFate;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.List;
 import java.util.Set;

@@ -1,12 +1,13 @@
 package dev.multipaxos.transport.netty.client.routing;
 
-import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.Connector;
-import dev.multipaxos.transport.netty.client.Reachability;
-import dev.multipaxos.transport.netty.client.ServerConnection;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
-import dev.multipaxos.transport.netty.client.Target;
+import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.transport.netty.client.connect.Dialer;
+import dev.multipaxos.transport.netty.client.connect.Reachability;
+import dev.multipaxos.transport.netty.client.connect.ServerConnection;
+import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -72,7 +73,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
             // If only other addresses have ever responded, the client probably reaches the candidates through a relay.
             Reachability reachability = connector.reachability();
             long nanos = reachability.hasGateway() && candidates.stream().noneMatch(reachability::hasResponded)
-                    ? Connector.HEAD_START_NANOS
+                    ? Dialer.HEAD_START_NANOS
                     : settings.connectDeadline().toNanos();
             connector.loop().schedule(this::giveUp, nanos, TimeUnit.NANOSECONDS);
         }

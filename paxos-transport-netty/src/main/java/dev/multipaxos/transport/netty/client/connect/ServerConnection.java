@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.NettyOptions;
@@ -71,11 +71,7 @@ public final class ServerConnection extends Connection {
         this.listener = listener;
     }
 
-    HostPort server() {
-        return server;
-    }
-
-    Channel channel() {
+    public Channel channel() {
         return channel;
     }
 
@@ -95,12 +91,12 @@ public final class ServerConnection extends Connection {
     }
 
     /** {@return whether the server has closed the connection with a reason} */
-    boolean wasRefused() {
+    public boolean wasRefused() {
         return wasRefused;
     }
 
     /** Closes the connection immediately. {@link Listener#onClosed} follows. */
-    void disconnect() {
+    public void disconnect() {
         closeNow(channel);
     }
 

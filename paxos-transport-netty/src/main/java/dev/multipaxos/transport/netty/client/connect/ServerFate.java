@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.retry.RetryGuard;
 import dev.multipaxos.retry.RetryGuard.Fate;
@@ -20,8 +20,8 @@ public final class ServerFate implements RetryGuard.Recipient {
     /** A load balancer may pass the handshake to the crashed process, so a check through a relay is repeated. */
     private static final int RELAYED_CHECKS_MAX = 8;
 
-    private final Connector connector;
-    private final ServerLink link;
+    private final Dialer dialer;
+    private final ConnectionUser link;
     private final HostPort server;
     private final HostPort gateway;
     private final InetSocketAddress address;
@@ -32,8 +32,8 @@ public final class ServerFate implements RetryGuard.Recipient {
     private @Nullable Fate fate; // null while there is no reason for a check
 
     /** Creates the fate of the server that is known as {@code server}, and was reached by the given attempt. */
-    ServerFate(Connector connector, ServerLink link, HostPort server, ConnectionAttempt reached) {
-        this.connector = connector;
+    public ServerFate(Dialer dialer, ConnectionUser link, HostPort server, ConnectionAttempt reached) {
+        this.dialer = dialer;
         this.link = link;
         this.server = server;
         this.gateway = reached.server();
@@ -43,12 +43,12 @@ public final class ServerFate implements RetryGuard.Recipient {
     }
 
     /** Notes that the connection carries reads, so that its loss is worth a check. */
-    void onRead() {
+    public void onRead() {
         hasReads = true;
     }
 
     /** Notes that the server has explained why the client must leave it. */
-    void onExplained() {
+    public void onExplained() {
         fate = Fate.UNHARMED;
     }
 
@@ -57,7 +57,7 @@ public final class ServerFate implements RetryGuard.Recipient {
      *
      * @param mayLead whether the link would ignore redirects to the server until the check shows that it is alive
      */
-    void onBroken(boolean mayLead) {
+    public void onBroken(boolean mayLead) {
         isBroken = true;
         if (hasReads || mayLead) {
             check();
@@ -92,12 +92,12 @@ public final class ServerFate implements RetryGuard.Recipient {
 
     /** Attempts new handshakes, each of which has a deadline. */
     private final class Check implements ConnectionAttempt.Owner {
-        private final long startNanos = connector.nanoTime();
+        private final long startNanos = dialer.nanoTime();
         private int attempts;
 
         void start() {
             attempts++;
-            new ConnectionAttempt(connector, gateway, member, link, this).start(address);
+            new ConnectionAttempt(dialer, gateway, member, link, this).start(address);
         }
 
         @Override
@@ -105,14 +105,14 @@ public final class ServerFate implements RetryGuard.Recipient {
             conclude(Fate.UNHARMED);
             attempt.cancel();
             if (isBroken) {
-                link.servers().recovered(server);
+                link.onRecovered(server);
             }
         }
 
         @Override
         public void onFailed(ConnectionAttempt attempt) {
-            boolean isLate = connector.nanoTime() - startNanos
-                    >= connector.settings().connectDeadline().toNanos();
+            boolean isLate = dialer.nanoTime() - startNanos
+                    >= dialer.settings().connectDeadline().toNanos();
             if (attempt.wasRefused()) {
                 conclude(attempt.isMemberUnreachable() ? Fate.CRASHED : Fate.UNHARMED);
             } else if (!isRelayed || (attempt.isRelayed() && isLate)) {

@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.Certificates;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * the attempt continues in plaintext. Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
-final class ConnectionAttempt implements ServerConnection.Listener {
+public final class ConnectionAttempt implements ServerConnection.Listener {
 
     /** Receives the outcome of an attempt, unless the attempt was cancelled. */
-    interface Owner {
+    public interface Owner {
         /** Called when the handshake is complete. The owner must adopt the connection or cancel the attempt. */
         void onAdmitted(ConnectionAttempt attempt);
 
@@ -29,10 +29,10 @@ final class ConnectionAttempt implements ServerConnection.Listener {
         default void onProblem(ConnectionAttempt attempt) {}
     }
 
-    private final Connector connector;
+    private final Dialer dialer;
     private final HostPort server;
     private final int member;
-    private final ServerLink link;
+    private final ConnectionUser link;
     private final Owner owner;
     private @Nullable InetSocketAddress address;
     private @Nullable ServerConnection connection;
@@ -50,18 +50,18 @@ final class ConnectionAttempt implements ServerConnection.Listener {
      * @param member the member to ask for; 0 for the one that responds
      * @param link the link whose cluster the server must belong to
      */
-    ConnectionAttempt(Connector connector, HostPort server, int member, ServerLink link, Owner owner) {
-        this.connector = connector;
+    ConnectionAttempt(Dialer dialer, HostPort server, int member, ConnectionUser link, Owner owner) {
+        this.dialer = dialer;
         this.server = server;
         this.member = member;
         this.link = link;
         this.owner = owner;
-        this.usesTls = connector.settings().certificates() != null;
+        this.usesTls = dialer.settings().certificates() != null;
     }
 
     /** Resolves the server's name and connects. {@code turn} selects among several addresses of the name. */
     void start(int turn) {
-        connector.resolve(server, turn, resolved -> {
+        dialer.resolve(server, turn, resolved -> {
             if (resolved != null) {
                 start(resolved);
             } else if (!ended) {
@@ -76,12 +76,12 @@ final class ConnectionAttempt implements ServerConnection.Listener {
             return;
         }
         address = resolved;
-        startNanos = connector.nanoTime();
-        connector
+        startNanos = dialer.nanoTime();
+        dialer
                 .connect(resolved, channel -> {
-                    ServerConnection made = new ServerConnection(server, member, channel, connector.settings(), this);
+                    ServerConnection made = new ServerConnection(server, member, channel, dialer.settings(), this);
                     connection = made;
-                    made.installOutbound(channel, usesTls ? connector.settings().certificates() : null);
+                    made.installOutbound(channel, usesTls ? dialer.settings().certificates() : null);
                 })
                 .addListener(done -> {
                     if (!done.isSuccess()) {
@@ -100,7 +100,7 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     /** Ends a successful attempt, and passes its connection to a new listener. */
-    ServerConnection adopt(ServerConnection.Listener listener) {
+    public ServerConnection adopt(ServerConnection.Listener listener) {
         ended = true;
         ServerConnection made = Objects.requireNonNull(connection);
         made.listen(listener);
@@ -111,15 +111,15 @@ final class ConnectionAttempt implements ServerConnection.Listener {
         if (!ended) {
             ended = true;
             if (hello != null || isRelayed()) {
-                connector.reachability().onResponse(server, address());
+                dialer.reachability().onResponse(server, address());
             } else {
-                connector.reachability().onFailure(server);
+                dialer.reachability().onFailure(server);
             }
             owner.onFailed(this);
         }
     }
 
-    HostPort server() {
+    public HostPort server() {
         return server;
     }
 
@@ -128,12 +128,12 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     /** {@return the hello of the member that has admitted the client} */
-    Hello.Member hello() {
+    public Hello.Member hello() {
         return Objects.requireNonNull(hello);
     }
 
     /** {@return the time that it took to connect and to complete the handshake} */
-    long handshakeNanos() {
+    public long handshakeNanos() {
         return handshakeNanos;
     }
 
@@ -147,7 +147,7 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     /** {@return whether the server has announced that it is not the requested member, and acts as a relay} */
-    boolean isRelayed() {
+    public boolean isRelayed() {
         return connection != null && connection.isRelayed();
     }
 
@@ -173,8 +173,8 @@ final class ConnectionAttempt implements ServerConnection.Listener {
     @Override
     public void onAdmitted(ServerConnection admitted, Hello.Member theirs) {
         hello = theirs;
-        handshakeNanos = connector.nanoTime() - startNanos;
-        connector.reachability().onResponse(server, address());
+        handshakeNanos = dialer.nanoTime() - startNanos;
+        dialer.reachability().onResponse(server, address());
         owner.onAdmitted(this);
     }
 
@@ -194,7 +194,7 @@ final class ConnectionAttempt implements ServerConnection.Listener {
 
     @Override
     public boolean fallsBackToPlaintext(HostPort from) {
-        Certificates certificates = connector.settings().certificates();
+        Certificates certificates = dialer.settings().certificates();
         retriesInPlaintext = certificates != null && certificates.plainToo();
         return retriesInPlaintext;
     }

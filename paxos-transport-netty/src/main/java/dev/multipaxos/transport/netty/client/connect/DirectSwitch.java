@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.transport.netty.io.HostPort;
@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by one event loop.
  */
-final class DirectSwitch implements ConnectionAttempt.Owner {
+public final class DirectSwitch implements ConnectionAttempt.Owner {
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long DRAIN_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final Connector connector;
-    private final ServerLink link;
+    private final Dialer dialer;
+    private final ConnectionUser link;
     private final HostPort address;
     private final int member;
     private @Nullable ConnectionAttempt attempt;
@@ -28,25 +28,25 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
     private int failures;
     private boolean isDraining;
 
-    DirectSwitch(Connector connector, ServerLink link, HostPort address, int member) {
-        this.connector = connector;
+    public DirectSwitch(Dialer dialer, ConnectionUser link, HostPort address, int member) {
+        this.dialer = dialer;
         this.link = link;
         this.address = address;
         this.member = member;
     }
 
-    void start() {
-        ConnectionAttempt next = new ConnectionAttempt(connector, address, 0, link, this);
+    public void start() {
+        ConnectionAttempt next = new ConnectionAttempt(dialer, address, 0, link, this);
         attempt = next;
         next.start(failures);
     }
 
     /** {@return whether the link must hold new requests back} */
-    boolean isDraining() {
+    public boolean isDraining() {
         return isDraining;
     }
 
-    void cancel() {
+    public void cancel() {
         isDraining = false;
         if (timer != null) {
             timer.cancel(false);
@@ -63,9 +63,9 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
             onFailed(direct);
             return;
         }
-        long now = connector.nanoTime();
+        long now = dialer.nanoTime();
         // The handshake took at least two round trips, and a command on the relayed connection needs about three.
-        long drainNanos = Math.min(connector.retryNanos() / 2, Math.max(DRAIN_NANOS_MIN, 2 * direct.handshakeNanos()));
+        long drainNanos = Math.min(dialer.retryNanos() / 2, Math.max(DRAIN_NANOS_MIN, 2 * direct.handshakeNanos()));
         isDraining = true;
         switchWhenDrained(direct, now + drainNanos);
     }
@@ -74,7 +74,7 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
         if (!link.awaitsResponse()) {
             attempt = null;
             link.replaceConnection(direct);
-        } else if (connector.nanoTime() - deadlineNanos >= 0) {
+        } else if (dialer.nanoTime() - deadlineNanos >= 0) {
             onFailed(direct);
         } else {
             schedule(() -> switchWhenDrained(direct, deadlineNanos), POLL_NANOS);
@@ -88,6 +88,6 @@ final class DirectSwitch implements ConnectionAttempt.Owner {
     }
 
     private void schedule(Runnable task, long nanos) {
-        timer = connector.loop().schedule(task, nanos, TimeUnit.NANOSECONDS);
+        timer = dialer.loop().schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
 }

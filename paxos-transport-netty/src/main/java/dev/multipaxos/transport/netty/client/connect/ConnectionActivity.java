@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ public final class ConnectionActivity {
     private long transferNanos;
 
     /** Starts with the time of the handshake, which has taken at least two round trips. */
-    ConnectionActivity(long now, long handshakeNanos) {
+    public ConnectionActivity(long now, long handshakeNanos) {
         this.openedNanos = now;
         this.roundTripNanos = handshakeNanos / 2;
         this.heardNanos = now;
@@ -18,18 +18,18 @@ public final class ConnectionActivity {
     }
 
     /** Records that messages have arrived. The first of them responds to a request that followed the handshake. */
-    void onMessages(long now) {
+    public void onMessages(long now) {
         roundTripNanos = Math.min(roundTripNanos, now - openedNanos);
         heardNanos = now;
     }
 
     /** Records that a slow frame has made progress. */
-    void onTransfer(long now) {
+    public void onTransfer(long now) {
         transferNanos = now;
     }
 
     /** {@return the time that the distance adds to a call: one round trip to the server, and one to its quorum} */
-    static long distanceNanos(@Nullable ConnectionActivity activity) {
+    public static long distanceNanos(@Nullable ConnectionActivity activity) {
         return activity == null ? 0 : 2 * activity.roundTripNanos;
     }
 
@@ -43,7 +43,7 @@ public final class ConnectionActivity {
                 : Math.min(now - sinceNanos, now - activity.transferNanos) - distanceNanos(activity);
     }
 
-    long heardNanos() {
+    public long heardNanos() {
         return heardNanos;
     }
 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * complete handshake wins. Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The timer's task checks whether the race is over.
-final class ConnectionRace implements ConnectionAttempt.Owner {
-    private final Connector connector;
+public final class ConnectionRace implements ConnectionAttempt.Owner {
+    private final Dialer dialer;
     private final Reachability reachability;
-    private final ServerLink link;
+    private final ConnectionUser link;
     private final Target target;
     private final int turn;
     private final ConnectionAttempt direct;
@@ -36,28 +36,28 @@ final class ConnectionRace implements ConnectionAttempt.Owner {
     private boolean isOver;
 
     /** Creates a race. {@code turn} selects among several addresses of a name. */
-    ConnectionRace(Connector connector, ServerLink link, Target target, int turn) {
-        this.connector = connector;
-        this.reachability = connector.reachability();
+    public ConnectionRace(Dialer dialer, ConnectionUser link, Target target, int turn) {
+        this.dialer = dialer;
+        this.reachability = dialer.reachability();
         this.link = link;
         this.target = target;
         this.turn = turn;
         this.direct =
-                new ConnectionAttempt(connector, target.address(), target.isExact() ? target.member() : 0, link, this);
+                new ConnectionAttempt(dialer, target.address(), target.isExact() ? target.member() : 0, link, this);
         this.alternatives =
-                reachability.alternatives(target.address(), connector.settings().servers());
+                reachability.alternatives(target.address(), dialer.settings().servers());
         this.hasResponded = reachability.hasResponded(target.address());
         this.isThorough = reachability.isDueForThoroughAttempt(target.address());
     }
 
-    void start() {
+    public void start() {
         running.add(direct);
-        askNextAfter(reachability.wasBypassed(target.address()) ? 0 : Connector.HEAD_START_NANOS);
+        askNextAfter(reachability.wasBypassed(target.address()) ? 0 : Dialer.HEAD_START_NANOS);
         direct.start(turn);
     }
 
     /** Ends the race without a result. */
-    void cancel() {
+    public void cancel() {
         isOver = true;
         cancelTimer();
         running.forEach(ConnectionAttempt::cancel);
@@ -73,7 +73,7 @@ final class ConnectionRace implements ConnectionAttempt.Owner {
     private void askNextAfter(long nanos) {
         cancelTimer();
         if (!alternatives.isEmpty()) {
-            timer = connector.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
+            timer = dialer.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -86,10 +86,10 @@ final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private void askNext() {
         HostPort gateway = alternatives.remove();
-        ConnectionAttempt attempt = new ConnectionAttempt(connector, gateway, target.member(), link, this);
+        ConnectionAttempt attempt = new ConnectionAttempt(dialer, gateway, target.member(), link, this);
         hasAskedOthers = true;
         running.add(attempt);
-        askNextAfter(Connector.HEAD_START_NANOS);
+        askNextAfter(Dialer.HEAD_START_NANOS);
         InetSocketAddress resolved = reachability.resolved(gateway);
         if (resolved == null) {
             attempt.start(turn);

@@ -1,0 +1,35 @@
+package dev.multipaxos.transport.netty.client.connect;
+
+import dev.multipaxos.transport.netty.io.HostPort;
+import io.netty.channel.Channel;
+import org.jspecify.annotations.Nullable;
+
+/** The client's link for which connections are opened. All methods are called on its event loop. */
+public interface ConnectionUser {
+    /** {@return the id of the client's cluster, or 0 if it is not known yet} */
+    long cluster();
+
+    /** {@return why the client must not use a server with this instance id; null if it may} */
+    @Nullable
+    String instanceProblem(long instanceId);
+
+    /** Starts to use the connection of a successful attempt to reach the server that is known by an address. */
+    void onConnected(HostPort address, ConnectionAttempt winner);
+
+    /** Handles a race in which no attempt has succeeded. */
+    void onUnreachable(HostPort address, String why);
+
+    /** Records an error of a server, and logs it unless it is a repetition. */
+    void onProblem(HostPort address, String what, @Nullable Channel channel);
+
+    /** Reports that a server whose connection broke has responded to a new handshake. */
+    void onRecovered(HostPort address);
+
+    /** {@return whether a call other than a watch awaits its response on the current connection} */
+    boolean awaitsResponse();
+
+    /** Replaces the relayed connection with a direct connection to the same member. */
+    void replaceConnection(ConnectionAttempt direct);
+
+    boolean isClosed();
+}

@@ -1,0 +1,67 @@
+package dev.multipaxos.transport.netty.client.connect;
+
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Opens a client's connections on its event loop, and provides the clock and the timeouts for them. */
+public class Dialer {
+    /** How long an address may stay silent before the client also tries another. RFC 8305 recommends this value. */
+    public static final long HEAD_START_NANOS = 250_000_000;
+
+    private final ClientSettings settings;
+    private final EventLoops loops;
+    private final EventLoop loop;
+    private final Resolver resolver;
+    private final Reachability reachability = new Reachability();
+
+    public Dialer(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
+        this.settings = settings;
+        this.loops = loops;
+        this.loop = loop;
+        this.resolver = resolver;
+    }
+
+    public ClientSettings settings() {
+        return settings;
+    }
+
+    public EventLoop loop() {
+        return loop;
+    }
+
+    public Reachability reachability() {
+        return reachability;
+    }
+
+    public long nanoTime() {
+        return loops.nanoTime();
+    }
+
+    public long retryNanos() {
+        return settings.retryInterval().toNanos();
+    }
+
+    /** Resolves a server's name. The callback runs on the event loop, and receives null if the name is unknown. */
+    public void resolve(HostPort server, int attempt, Consumer<@Nullable InetSocketAddress> resolved) {
+        resolver.resolve(server, attempt, loop, (address, failure) -> resolved.accept(address));
+    }
+
+    public ChannelFuture connect(InetSocketAddress address, Consumer<Channel> initializer) {
+        return loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        initializer.accept(channel);
+                    }
+                })
+                .connect(address);
+    }
+
+}
