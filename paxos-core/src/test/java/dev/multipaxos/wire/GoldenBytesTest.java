@@ -261,6 +261,7 @@ class GoldenBytesTest {
         all.put(
                 "hello.Member with-zone",
                 memberHello(LIFE, LEVELS, "a.example:7001", -1, Contact.Kind.WITNESS, 0x1122334455667788L, "east"));
+        all.put("hello.Client for a member", new Hello.Client(1, 0x5566778899aabbccL, 1).forMember(3));
         all.put("hello.Client", new Hello.Client(1, 0x5566778899aabbccL, 1));
         all.put("hello.Refusal", new Hello.Refusal(1, "another cluster: look at the addresses"));
         for (Hello.Cause cause : Hello.Cause.values()) {
@@ -293,6 +294,7 @@ class GoldenBytesTest {
         all.put("Levels", LEVELS);
         all.put("Requirement", new Requirement(LEVELS, "another storage speaks for node 2", false));
         all.put("Requirement of-a-different-state", new Requirement(LEVELS, "node 2 has another state", true));
+        all.put("client.Submit with a timeout", new ClientMessage.Submit(9, BATCH.commands(), 2_500));
         all.put("client.Submit", new ClientMessage.Submit(9, BATCH.commands()));
         all.put("client.Query by lease", new ClientMessage.Query(10, Guarantee.LEASE, Bytes.utf8("get")));
         all.put("client.Query", new ClientMessage.Query(10, Guarantee.LINEARIZABLE, Bytes.utf8("get")));
