@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -303,7 +304,8 @@ final class ClusterProbe {
                         if (isOwnResponse(address, response)) {
                             reached.add(address);
                             routes.onDirect(address);
-                        } else if (response instanceof Description other && !other.addresses().containsValue(address)) {
+                        } else if (response instanceof Description other
+                                && !other.addresses().containsValue(address)) {
                             routes.bind(address, requests.processOf(other.node()));
                         }
                         return response;
@@ -314,7 +316,8 @@ final class ClusterProbe {
         private static boolean isOwnResponse(String address, ClientMessage response) {
             return response instanceof Description responder
                     ? address.equals(responder.addresses().get(responder.node()))
-                    : response instanceof Unrouted redirect && redirect.addresses().contains(address);
+                    : response instanceof Unrouted redirect
+                            && redirect.addresses().contains(address);
         }
 
         /** Arranges a request through the gateway for each address that has not responded. */
@@ -327,8 +330,9 @@ final class ClusterProbe {
                 boolean hasRespondedElsewhere = descriptions.stream().anyMatch(known -> isOwnResponse(address, known));
                 if (!hasResponded(address) && !hasRespondedElsewhere) {
                     relaying.add(address);
-                    CompletableFuture<?> unused = due.thenCompose(
-                                    isDue -> isDue ? relay(through, address) : CompletableFuture.completedFuture(null))
+                    CompletableFuture<?> unused = due.thenCompose(isDue -> isDue
+                                    ? relay(through, address)
+                                    : CompletableFuture.<Response>failedFuture(new CancellationException()))
                             .handle((response, failure) -> arrive(address, response, failure, true));
                 }
             });

@@ -62,7 +62,8 @@ final class HostConnections {
      * @param timeout how long to wait for the response. The time starts again while earlier responses keep arriving
      * @return the response, or a {@link TimeoutException}. The caller may abandon the request by completing the future
      */
-    CompletableFuture<ClientMessage> send(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes, Duration timeout) {
+    CompletableFuture<ClientMessage> send(
+            MemberRoute route, LongFunction<ClientMessage> request, long responseBytes, Duration timeout) {
         CompletableFuture<ClientMessage> response = new CompletableFuture<>();
         Connection connection;
         long id;

@@ -100,11 +100,13 @@ record MemberRequests(
 
     /** {@return the route through a gateway to the member or host that the gateway lists at an address} */
     CompletableFuture<MemberRoute> routeThrough(String gateway, String address) {
-        return forGroup(null).describe(gateway).thenApply(listed -> listed.addresses().entrySet().stream()
-                .filter(member -> member.getValue().equals(address))
-                .map(member -> new MemberRoute(routes.to(gateway).address(), member.getKey()))
-                .findFirst()
-                .orElseThrow(() -> new PaxosException.Unavailable(gateway + " lists no member at " + address)));
+        return forGroup(null)
+                .describe(gateway)
+                .thenApply(listed -> listed.addresses().entrySet().stream()
+                        .filter(member -> member.getValue().equals(address))
+                        .map(member -> new MemberRoute(routes.to(gateway).address(), member.getKey()))
+                        .findFirst()
+                        .orElseThrow(() -> new PaxosException.Unavailable(gateway + " lists no member at " + address)));
     }
 
     CompletableFuture<NodeStatus> status(String member) {

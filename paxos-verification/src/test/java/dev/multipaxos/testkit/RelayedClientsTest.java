@@ -94,7 +94,10 @@ class RelayedClientsTest {
     }
 
     private Membership membership() {
-        return Membership.of("1=" + listed(1).address(), "2=" + listed(2).address(), "3=" + listed(3).address());
+        return Membership.of(
+                "1=" + listed(1).address(),
+                "2=" + listed(2).address(),
+                "3=" + listed(3).address());
     }
 
     private String real(int id) {
@@ -171,7 +174,8 @@ class RelayedClientsTest {
     void a_client_behind_a_load_balancer_executes_each_command_once_although_the_leader_stops() throws IOException {
         startNodes();
         int leader = leader();
-        PaxosClient<Long, Long> client = closeLater(client(loadBalancer().address()).start());
+        PaxosClient<Long, Long> client =
+                closeLater(client(loadBalancer().address()).start());
         client.propose(1L).join();
 
         List<CompletableFuture<Long>> calls =
@@ -231,7 +235,8 @@ class RelayedClientsTest {
         int follower = leader() % 3 + 1;
         PortForwarder relay = closeLater(new PortForwarder(() -> ports[follower]));
         PortForwarder spare = closeLater(new PortForwarder(() -> PortForwarder.NOWHERE));
-        PaxosClient<Long, Long> client = closeLater(client(relay.address(), spare.address()).start());
+        PaxosClient<Long, Long> client =
+                closeLater(client(relay.address(), spare.address()).start());
         client.propose(1L).join();
         spare.target = () -> ports[follower % 3 + 1];
 
@@ -284,7 +289,8 @@ class RelayedClientsTest {
 
         assertSurveysAll(operator, seed);
         assertThat(operator.transferLeadership(List.of(seed), follower)).isEqualTo(follower);
-        assertThat(operator.backUp(List.of(seed), OutputStream.nullOutputStream(), BackupOptions.defaults()).slot())
+        assertThat(operator.backUp(List.of(seed), OutputStream.nullOutputStream(), BackupOptions.defaults())
+                        .slot())
                 .isPositive();
     }
 
@@ -308,12 +314,16 @@ class RelayedClientsTest {
                 .connectDeadline(LONG.multipliedBy(2))
                 .start());
 
-        assertThat(Hosts.all(6, i -> client.group("g" + i, Codec.int64(), Codec.int64()).propose(1L)))
+        assertThat(Hosts.all(
+                        6,
+                        i -> client.group("g" + i, Codec.int64(), Codec.int64()).propose(1L)))
                 .containsOnly(1L);
 
         for (int i = 0; i < 6; i++) {
             try (Operator operator = Operator.start(NettyTransport.tcp())) {
-                assertThat(operator.group("g" + i).survey(List.of(seed), id -> true).responding())
+                assertThat(operator.group("g" + i)
+                                .survey(List.of(seed), id -> true)
+                                .responding())
                         .hasSize(i < 3 ? 1 : 3);
             }
         }

@@ -281,7 +281,14 @@ public final class NettyTransport implements Transport {
             if (known != null) {
                 known.moveTo(remote);
             }
-            Peer peer = known != null ? known : new Peer(shared, id, remote, frameBytesMax, transportState().inboundConnections().activity(node)::get);
+            Peer peer = known != null
+                    ? known
+                    : new Peer(
+                            shared,
+                            id,
+                            remote,
+                            frameBytesMax,
+                            transportState().inboundConnections().activity(node)::get);
             peer.start();
             return peer;
         });

@@ -281,7 +281,10 @@ class ClientRetryTest {
 
             client.settle();
 
-            assertThat(client.cluster.requests.get(client.cluster.requests.size() - 1).message())
+            assertThat(client.cluster
+                            .requests
+                            .get(client.cluster.requests.size() - 1)
+                            .message())
                     .isInstanceOfSatisfying(
                             Submit.class,
                             submit -> assertThat(submit.timeoutMillis()).isBetween(6_900, 7_000));

@@ -470,7 +470,8 @@ public final class CommandCalls {
             wasOverloaded = false;
             overload.onRefused(now);
         }
-        if (waiting.isEmpty() || !overload.isStanding(session.floor(), waiting.element().budgetRefusals(), now)) {
+        if (waiting.isEmpty()
+                || !overload.isStanding(session.floor(), waiting.element().budgetRefusals(), now)) {
             markedPosition = 0;
         } else if (markedPosition == 0 || now - markedNanos >= CallerOverload.WAIT_NANOS_MAX / 2) {
             while (!waiting.isEmpty() && waiting.element().position <= markedPosition) {

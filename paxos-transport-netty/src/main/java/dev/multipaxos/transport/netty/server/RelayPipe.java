@@ -84,7 +84,10 @@ final class RelayPipe {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            LOG.debug("the relayed connection with {} broke: {}", context.channel().remoteAddress(), cause.toString());
+            LOG.debug(
+                    "the relayed connection with {} broke: {}",
+                    context.channel().remoteAddress(),
+                    cause.toString());
             context.close();
         }
     }

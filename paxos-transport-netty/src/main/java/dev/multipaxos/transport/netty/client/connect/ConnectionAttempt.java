@@ -77,8 +77,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         }
         address = resolved;
         startNanos = dialer.nanoTime();
-        dialer
-                .connect(resolved, channel -> {
+        dialer.connect(resolved, channel -> {
                     ServerConnection made = new ServerConnection(server, member, channel, dialer.settings(), this);
                     connection = made;
                     made.installOutbound(channel, usesTls ? dialer.settings().certificates() : null);

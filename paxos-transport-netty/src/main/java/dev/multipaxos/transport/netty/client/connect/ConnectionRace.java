@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * race asks the members at other addresses to relay the connection, one after another, as in RFC 8305. The first
  * complete handshake wins. Owned by one event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The timer's task checks whether the race is over.
 public final class ConnectionRace implements ConnectionAttempt.Owner {
     private final Dialer dialer;
     private final Reachability reachability;

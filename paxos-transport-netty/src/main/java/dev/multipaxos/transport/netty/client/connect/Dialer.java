@@ -63,5 +63,4 @@ public class Dialer {
                 })
                 .connect(address);
     }
-
 }

@@ -22,6 +22,7 @@ public final class Reachability {
         boolean hasResponded;
         boolean wasRelayed;
         int failures;
+
         @Nullable
         InetSocketAddress resolved;
     }

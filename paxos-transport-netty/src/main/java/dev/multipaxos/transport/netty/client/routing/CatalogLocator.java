@@ -179,8 +179,10 @@ final class CatalogLocator implements Locator, Route {
     void onLocated(int from, ClientMessage.Located answer) {
         if (answer.id() == probeRequest) {
             endProbe();
-            calls.onProbed(
-                    from == host && answer.group() == id && answer.presence() == Presence.RUNS && answer.leader() == from);
+            calls.onProbed(from == host
+                    && answer.group() == id
+                    && answer.presence() == Presence.RUNS
+                    && answer.leader() == from);
             return;
         } else if (answer.id() != locateRequest) {
             onRaced(from, answer);

@@ -222,7 +222,8 @@ final class NearestHostRoute implements Route {
         if (raceNumber != 0 && (now - racedNanos > connector.retryNanos() || (host == 0 && reads().isEmpty()))) {
             giveUp();
         }
-        if ((awaitsResponse && ConnectionActivity.waitedNanos(activity(), awaitsSinceNanos, now) > connector.retryNanos())
+        if ((awaitsResponse
+                        && ConnectionActivity.waitedNanos(activity(), awaitsSinceNanos, now) > connector.retryNanos())
                 || reads().hasTimedOut(now, (reads().hasPlainReads() ? 2 : 1) * connector.retryNanos())) {
             leave("it does not respond");
             // If a read is halfway to its deadline, race again. If the current host is slow only because it is far
