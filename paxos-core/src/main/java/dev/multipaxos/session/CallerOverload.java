@@ -2,8 +2,8 @@ package dev.multipaxos.session;
 
 /**
  * Tells when the calls that wait for room in their session's window form a standing queue. The leader cannot see or
- * shorten that queue. It stands once calls have been refused continuously for some time, by the leader or by the caller,
- * while other calls were completing. Owned by the event loop.
+ * shorten that queue. It stands once calls have been refused continuously for some time, by the leader or by the
+ * caller, while other calls were completing. Owned by the event loop.
  */
 public final class CallerOverload {
     /** In a standing queue, a call is refused after it has waited for this long. */

@@ -204,7 +204,8 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
 
         /**
          * Sets the members to contact first. A subset is enough, because the client discovers the others. The
-         * address of a load balancer works too: any member relays the connection to a member that the client cannot reach.
+         * address of a load balancer works too: any member relays the connection to a member that the client cannot
+         * reach.
          *
          * @param servers the addresses, each as {@code host:port}
          * @return this
