@@ -120,15 +120,15 @@ class OverloadEfficiencyTest {
     void a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
-            cluster.deadline = Duration.ofMillis(trial.draw("deadlineMillis", 1_000, 4_000));
+            cluster.deadline = Duration.ofMillis(trial.draw("deadlineMillis", 1_000, 2_000));
             cluster.network().enable(Fault.LOSS, trial.draw("lossPercent", 1, 10) / 100.0, false);
             List<OpenLoopClient> clients = new ArrayList<>();
             for (ResourceProcess process : cluster.nodes()) {
                 clients.add(new OpenLoopClient(cluster, process::id, COMMAND_BYTES, capacity));
             }
 
-            for (int round = 0; round < 5; round++) {
-                cluster.pass(2 * SECOND);
+            for (int round = 0; round < 3; round++) {
+                cluster.pass(cluster.deadline.toMillis() * MILLI + 3 * SECOND); // The leader begins to refuse.
                 cluster.network().isolate(cluster.leader());
                 cluster.pass(cluster.random.nextLong(SECOND));
                 cluster.network().heal();

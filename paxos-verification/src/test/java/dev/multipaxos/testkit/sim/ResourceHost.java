@@ -147,6 +147,11 @@ final class ResourceHost extends ResourceProcess {
     }
 
     @Override
+    CompletableFuture<Integer> transferLeadership(int group, int to) {
+        return node(group).transferLeadership(to, cluster.deadline);
+    }
+
+    @Override
     NodeHealth health() {
         return runtime().status().health();
     }

@@ -120,6 +120,11 @@ final class ResourceNode extends ResourceProcess {
     }
 
     @Override
+    CompletableFuture<Integer> transferLeadership(int group, int to) {
+        return node().transferLeadership(to, cluster.deadline);
+    }
+
+    @Override
     NodeHealth health() {
         return node().status().health();
     }

@@ -86,6 +86,8 @@ abstract class ResourceProcess extends SimulatedProcess {
 
     abstract CompletableFuture<Long> snapshot(int group);
 
+    abstract CompletableFuture<Integer> transferLeadership(int group, int to);
+
     abstract NodeHealth health();
 
     // ---- lifecycle
