@@ -3,11 +3,15 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.runtime.loop.HealthLog;
 import dev.multipaxos.spi.DurableStorage;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
@@ -15,10 +19,13 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests disks that hang. A disk is fast at first, so the event loop calls fsync itself instead of leaving it to the
@@ -143,6 +150,33 @@ class HungDisksTest {
             cluster.disk(leader).release();
             Cluster.await(() -> hung.status().health().isReady());
             assertThat(hung.propose(1L).join()).isEqualTo(4);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_hung_disk_is_logged_although_the_event_loop_waits_for_it() {
+        Logger log = (Logger) LoggerFactory.getLogger(HealthLog.class);
+        Queue<String> lines = new ConcurrentLinkedQueue<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        log.addAppender(appender);
+        try (Cluster cluster = new Cluster(1)) {
+            cluster.customizer = (id, builder) -> builder.forceOnLoop(true);
+            Hanging disk = new Hanging(cluster.disk(1));
+            PaxosNode<Long, Long> node = cluster.start(1, disk.storage());
+            node.propose(1L).join();
+
+            disk.hang(node, Duration.ofMillis(100));
+
+            Cluster.await(() -> lines.stream().anyMatch(line -> line.contains("a disk write has been in progress")));
+        } finally {
+            log.detachAppender(appender);
         }
     }
 

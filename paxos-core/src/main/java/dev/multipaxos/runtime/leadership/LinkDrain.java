@@ -29,14 +29,14 @@ final class LinkDrain {
                 new TransferRateLimit(VALID_WINDOWS * rules.windowNanos(), 8 * VALID_WINDOWS * rules.windowNanos());
     }
 
-    /** Starts to drain the links for at least a round trip, unless that was done recently. */
+    /** Starts to drain the links for at least a round trip or a period, unless that was done recently. */
     void begin(long roundTripNanos, long nowNanos) {
         if (drains.allows(nowNanos)) {
             drains.count(nowNanos);
             isActive = true;
             hasResult = false;
             begunNanos = nowNanos;
-            endNanos = nowNanos + Math.min(roundTripNanos, WINDOWS_MAX * rules.windowNanos());
+            endNanos = nowNanos + Math.min(roundTripNanos, rules.periodNanos());
         }
     }
 
