@@ -1,5 +1,6 @@
 package peerbench;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
@@ -164,7 +165,7 @@ final class RunningLoad {
         if (failed.getTotalCount() > 0) {
             pairs.append(String.format(Locale.ROOT, " failurems=%.1f", failed.getValueAtPercentile(50) / 1e6));
         }
-        for (String type : failureTypes.keySet()) {
+        for (String type : List.copyOf(failureTypes.keySet())) {
             pairs.append(" failed").append(type).append('=').append(failureTypes.remove(type));
         }
         return pairs.toString();
