@@ -23,7 +23,10 @@ public abstract sealed class PaxosException extends RuntimeException {
      */
     public abstract boolean mayHaveBeenApplied();
 
-    /** A queue is full, so the command was rejected immediately and never sent. Back off, then retry. */
+    /**
+     * The call was refused because a queue is full, or because more commands arrive than the cluster can serve before
+     * their deadlines. The command did not enter the log. Back off, then retry.
+     */
     public static final class Overloaded extends PaxosException {
         private static final long serialVersionUID = 1;
 

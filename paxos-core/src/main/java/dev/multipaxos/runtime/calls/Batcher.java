@@ -117,8 +117,8 @@ public final class Batcher {
             @Nullable Downstream downstream) {
         this.grace = grace;
         this.downstream = downstream;
-        this.waiting =
-                new CommandQueue(requestBudget, downstream == null ? () -> false : downstream.isOrdered(), this::refuse);
+        this.waiting = new CommandQueue(
+                requestBudget, downstream == null ? () -> false : downstream.isOrdered(), this::refuse);
         this.batchBytes = batchBytes;
         this.requestBudget = requestBudget;
         this.clock = clock;

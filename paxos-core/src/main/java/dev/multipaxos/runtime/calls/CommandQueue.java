@@ -231,8 +231,9 @@ final class CommandQueue {
     /** Removes and returns the entry that {@link #peek} has returned, or its first commands if it has too many. */
     QueuedCommands take(int countMax) {
         ArrayDeque<QueuedCommands> from = urgent.isEmpty() ? waiting : urgent;
-        QueuedCommands taken =
-                from.getFirst().count() <= countMax ? from.remove() : from.getFirst().takeFirst(countMax);
+        QueuedCommands taken = from.getFirst().count() <= countMax
+                ? from.remove()
+                : from.getFirst().takeFirst(countMax);
         onLeft(from, taken);
         return taken;
     }

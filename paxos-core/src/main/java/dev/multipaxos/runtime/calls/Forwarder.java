@@ -89,8 +89,8 @@ public final class Forwarder {
             return;
         }
         long id = ++lastId;
-        boolean left = outbox.send(
-                leader, new ControlMessage.Forward(id, Commands.encode(commands), timeoutMillis(nowNanos)));
+        boolean left =
+                outbox.send(leader, new ControlMessage.Forward(id, Commands.encode(commands), timeoutMillis(nowNanos)));
         for (ProposeCall<?> call : calls) {
             if (call != null && left) {
                 call.forwarded(id, nowNanos);

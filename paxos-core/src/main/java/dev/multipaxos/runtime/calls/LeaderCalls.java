@@ -165,7 +165,8 @@ public final class LeaderCalls {
     /** Repeats the requests that are due. Called every few ticks. */
     public void retry(long nowNanos) {
         pending.forEach((id, call) -> {
-            if (call.retryNanos - nowNanos <= 0 && (call.target == 0 || call.target == self || isLost(call, nowNanos))) {
+            if (call.retryNanos - nowNanos <= 0
+                    && (call.target == 0 || call.target == self || isLost(call, nowNanos))) {
                 send(id, call);
             }
         });

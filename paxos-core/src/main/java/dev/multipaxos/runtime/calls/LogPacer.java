@@ -10,22 +10,13 @@ import java.util.ArrayDeque;
  *
  * <ol>
  *   <li>The number of commands is limited to what the state machine applies in the target time.
- *   <li>Once slots have taken too long to be chosen, the bytes are limited to what was chosen in the target time.
+ *   <li>The bytes are limited to what is chosen in the target time ({@link ByteWindow}).
  *   <li>Nothing is proposed while the oldest slot is overdue, because the measurements are then out of date.
  * </ol>
  *
  * <p>The pacer affects only liveness, and always permits a slot if none is pending. Owned by the event loop.
  */
 final class LogPacer {
-    /** The target is this time plus one and a half commit latencies. */
-    private static final long SLACK_NANOS = 150_000_000;
-
-    /**
-     * The commit latency is not believed to have risen above this time. Otherwise the queues that the other groups of a
-     * host cause would raise the target, and the target would raise those queues.
-     */
-    private static final long RISEN_LATENCY_NANOS_MAX = 500_000_000;
-
     private static final int INITIAL_COMMANDS = 1_024;
     private static final int COMMANDS_MIN = 2;
     private static final int COMMANDS_MAX = 1 << 28;
@@ -45,8 +36,6 @@ final class LogPacer {
      */
     private static final int WAIT_FACTOR_MAX = 16;
 
-    private static final int BYTES_MIN = 16 << 10;
-
     /** An overdue slot stops the proposals only if this many commands are pending. */
     private static final int OVERDUE_COMMANDS_MIN = 64;
 
@@ -57,6 +46,7 @@ final class LogPacer {
      */
     private record Slot(long number, long proposedNanos, int commands, int bytes, long bytesAhead) {}
 
+    private final ByteWindow window = new ByteWindow();
     private final ArrayDeque<Slot> pending = new ArrayDeque<>(0);
     private int commands;
     private long bytes;
@@ -64,11 +54,8 @@ final class LogPacer {
     private ApplyProgress seen = ApplyProgress.NONE;
 
     private int commandsMax = INITIAL_COMMANDS;
-    private long bytesMax = Long.MAX_VALUE;
     private double costNanos; // of one command
     private int history; // the number of commands that costNanos stands for
-    private long fastestNanos = Long.MAX_VALUE; // the shortest commit latency of this term
-    private long latencyNanos; // the current commit latency without queues
     private boolean wasApplySlower;
 
     void onProposed(long slot, int slotCommands, int slotBytes, long nowNanos) {
@@ -78,71 +65,57 @@ final class LogPacer {
         lastProposedNanos = nowNanos;
     }
 
-    /** Releases the slots that were applied, adjusts the limits, and returns the number of released commands. */
+    /**
+     * Releases the slots that were applied, and adjusts the limits.
+     *
+     * @return the number of commands that the state machine has applied in those slots. Duplicates and deferred
+     *     commands do not count, because they cost almost nothing and would make the next commands look cheap
+     */
     int onProgress(ApplyProgress progress) {
         ApplyProgress before = seen;
         seen = progress;
-        int applied = 0;
         boolean wasAlone = false;
         Slot last = null;
         while (!pending.isEmpty() && pending.getFirst().number() <= progress.slot()) {
             last = pending.remove();
-            applied += last.commands();
+            commands -= last.commands();
             bytes -= last.bytes();
             wasAlone |= last.bytesAhead() == 0;
         }
         if (last == null) {
             return 0;
         }
-        commands -= applied;
         if (last.number() == progress.slot()) {
-            long commitNanos = Math.max(1, progress.chosenNanos() - last.proposedNanos());
-            limitBytes(commitNanos, last.bytesAhead() + last.bytes(), wasAlone);
-            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - latencyNanos;
+            long commitNanos = progress.chosenNanos() - last.proposedNanos();
+            window.onDelivered(commitNanos, last.bytesAhead() + last.bytes(), wasAlone);
+            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - latencyNanos();
         }
-        long workNanos = progress.workNanos() - before.workNanos();
-        limitCommands(Math.min(progress.busyNanos() - before.busyNanos(), WAIT_FACTOR_MAX * workNanos), applied);
+        int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
+        if (applied > 0) {
+            long workNanos = progress.workNanos() - before.workNanos();
+            limitCommands(Math.min(progress.busyNanos() - before.busyNanos(), WAIT_FACTOR_MAX * workNanos), applied);
+        }
         return applied;
-    }
-
-    private void limitBytes(long commitNanos, long committedBytes, boolean wasAlone) {
-        fastestNanos = Math.min(fastestNanos, commitNanos);
-        if (wasAlone || commitNanos < latencyNanos) {
-            latencyNanos = Math.min(commitNanos, Math.max(fastestNanos, RISEN_LATENCY_NANOS_MAX));
-        }
-        long fitting = (long) ((double) committedBytes * targetNanos() / commitNanos);
-        if (commitNanos <= targetNanos()) {
-            bytesMax = Math.max(bytesMax, fitting);
-        } else if (commitNanos > overdueNanos() && committedBytes > BYTES_MIN) {
-            bytesMax = Math.max(BYTES_MIN, fitting);
-        }
     }
 
     private void limitCommands(long spentNanos, int applied) {
         // A cost above the target would not lower the limit further, and one long pause would be remembered too long.
-        double countedNanos = Math.min(spentNanos, (double) applied * targetNanos());
+        double countedNanos = Math.min(spentNanos, (double) applied * window.targetNanos());
         costNanos = (costNanos * history + countedNanos) / (history + applied);
         history = Math.min(HISTORY_COMMANDS, history + applied);
-        double fitting = Math.min(targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
+        double fitting =
+                Math.min(window.targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
         commandsMax = (int) Math.max(COMMANDS_MIN, Math.min(COMMANDS_MAX, fitting));
     }
 
-    private long targetNanos() {
-        return SLACK_NANOS + latencyNanos * 3 / 2;
-    }
-
-    private long overdueNanos() {
-        return 2 * targetNanos();
-    }
-
     private boolean isOverdue(long nowNanos) {
-        return !pending.isEmpty() && nowNanos - pending.getFirst().proposedNanos() > overdueNanos();
+        return !pending.isEmpty() && nowNanos - pending.getFirst().proposedNanos() > window.overdueNanos();
     }
 
     /** {@return whether another slot may be proposed} */
     boolean hasRoom(long nowNanos) {
         return pending.isEmpty()
-                || (bytes < bytesMax
+                || (bytes < window.bytesMax()
                         && commands + slotCommandsMax() <= commandsMax
                         && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos)));
     }
@@ -153,7 +126,7 @@ final class LogPacer {
 
     /** {@return the time from proposing a slot until it is chosen, without queues; 0 while unknown} */
     long latencyNanos() {
-        return latencyNanos;
+        return window.latencyNanos();
     }
 
     long lastProposedNanos() {
@@ -162,8 +135,7 @@ final class LogPacer {
 
     /** {@return a low estimate of the time until a command that is proposed now is applied} */
     long soonestNanos() {
-        long commitNanos = Math.min(fastestNanos, latencyNanos);
-        return Math.min(targetNanos(), Math.max(commitNanos, (long) (commands * costNanos)));
+        return Math.min(window.targetNanos(), Math.max(window.fastestNanos(), (long) (commands * costNanos)));
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */
@@ -177,8 +149,6 @@ final class LogPacer {
         pending.clear();
         commands = 0;
         bytes = 0;
-        bytesMax = Long.MAX_VALUE;
-        fastestNanos = Long.MAX_VALUE;
-        latencyNanos = 0;
+        window.reset();
     }
 }

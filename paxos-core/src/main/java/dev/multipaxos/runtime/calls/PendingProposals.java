@@ -7,9 +7,9 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayDeque;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,16 +51,15 @@ public final class PendingProposals {
     private final long retryNanos;
     private final long keepAliveNanos;
 
-    private final ArrayDeque<ProposeCall<?>> unnumbered = new ArrayDeque<>();
+    private final CallerQueue unnumbered;
     // calls that have a sequence number but are not in flight
     private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>();
     private final ClientSession<ProposeCall<?>> session;
     private int openings; // the number of OPEN commands sent to the current leader
     private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
     private final long begun;
-    private final CallerOverload overload;
-    // The ids of the pending forwards that the leader has confirmed. Their commands are slow, not lost.
-    private Set<Long> received = Set.of();
+    private final ForwardPacer forwards = new ForwardPacer();
+    private boolean isLinkFull; // whether calls have remained unsent for lack of room
     private long turnNanos; // when calls were last submitted
     private long linkDelayNanos; // as of the last retry
     // The fencing token that identifies this node's current term as leader; 0 if it does not lead.
@@ -94,7 +93,7 @@ public final class PendingProposals {
         this.keepAliveNanos = rules.timeoutMillis() * 1_000_000 / 3;
         this.begun = nowNanos;
         this.turnNanos = nowNanos;
-        this.overload = new CallerOverload(nowNanos);
+        this.unnumbered = new CallerQueue(nowNanos);
     }
 
     /** Lets an idle session expire from now on. The next call then opens a new session. */
@@ -133,7 +132,6 @@ public final class PendingProposals {
             call.withdraw(ProposeCall.TERM_ENDED);
             return;
         }
-        call.added(turnNanos);
         unnumbered.add(call);
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
     }
@@ -152,14 +150,26 @@ public final class PendingProposals {
             openSession(target, nowNanos);
         }
         resendDeferred();
-        number();
-        if (!unnumbered.isEmpty() && session.isOpen()) {
-            shortenStandingQueue(nowNanos);
+        long roomBytes = forwards.room(nowNanos);
+        if (!isLinkFull || unsent.isEmpty()) {
+            number(forwards.isUsed() ? roomBytes : Long.MAX_VALUE);
         }
+        unnumbered.review(session.isOpen() && target.exists(), nowNanos);
         if (!target.exists()) {
             return;
         }
-        for (int left = unsent.size(); left > 0; left--) {
+        sendUnsent(target, roomBytes, nowNanos);
+        if (session.isOpen() && session.isSilent(nowNanos, keepAliveNanos)) {
+            session.recordSent(nowNanos);
+            target.send(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, 0, Bytes.EMPTY), null);
+        }
+    }
+
+    private void sendUnsent(Target target, long bytesMax, long nowNanos) {
+        long roomBytes = bytesMax;
+        ProposeCall<?> lastForwarded = null;
+        long forwardedBytes = 0;
+        for (int left = unsent.size(); left > 0 && roomBytes > 0; left--) {
             ProposeCall<?> call = unsent.remove();
             if (call.isOver()) {
                 continue;
@@ -168,16 +178,31 @@ public final class PendingProposals {
                 unsent.add(call);
                 continue;
             }
+            if (call.submissions() == 0 && unnumbered.isRefused(call, nowNanos) && session.take(call)) {
+                unnumbered.refuse(call);
+                continue;
+            }
+            unnumbered.onSent();
             session.recordSent(nowNanos);
             // The session's floor is the lowest sequence number whose result is kept. Cap it at this call's number,
             // because the apply thread may be completing the call right now, which raises the floor.
             long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
+            if (call.stage() == ProposeCall.Stage.HERE) { // neither in the batcher nor held back
+                lastForwarded = call;
+                forwardedBytes += encodedBytes(call);
+                roomBytes -= encodedBytes(call);
+            }
+            if (forwardedBytes >= ForwardPacer.FLIGHT_BYTES) {
+                forwards.onSent(call, forwardedBytes, nowNanos);
+                lastForwarded = null;
+                forwardedBytes = 0;
+            }
         }
-        if (session.isOpen() && session.isSilent(nowNanos, keepAliveNanos)) {
-            session.recordSent(nowNanos);
-            target.send(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, 0, Bytes.EMPTY), null);
+        if (lastForwarded != null) {
+            forwards.onSent(lastForwarded, forwardedBytes, nowNanos);
         }
+        isLinkFull = roomBytes <= 0;
     }
 
     private void openSession(Target target, long nowNanos) {
@@ -189,9 +214,14 @@ public final class PendingProposals {
         }
     }
 
-    private void number() {
-        while (session.hasCapacity() && !unnumbered.isEmpty()) {
+    private static int encodedBytes(ProposeCall<?> call) {
+        return Commands.OVERHEAD_BYTES + call.payload().length();
+    }
+
+    private void number(long bytesMax) {
+        for (long bytes = 0; bytes < bytesMax && session.hasCapacity() && !unnumbered.isEmpty(); ) {
             ProposeCall<?> call = unnumbered.remove();
+            bytes += encodedBytes(call);
             call.checkVersion(); // The session is open, so this node has caught up with the log since it started.
             if (!call.isOver()) {
                 call.numbered(session.id(), session.next());
@@ -201,36 +231,17 @@ public final class PendingProposals {
         }
     }
 
-    private void shortenStandingQueue(long nowNanos) {
-        if (!overload.isStanding(
-                session.floor(), unnumbered.getFirst().requestBudget().refusals(), nowNanos)) {
-            return;
-        }
-        while (!unnumbered.isEmpty()
-                && nowNanos - unnumbered.getFirst().addedNanos() > CallerOverload.WAIT_NANOS_MAX) {
-            ProposeCall<?> call = unnumbered.remove();
-            call.requestBudget().countShed(1);
-            call.fail(overloaded());
-            overload.onRefused(nowNanos);
-        }
-    }
-
     /**
      * Handles the leader's refusal of one copy of a command. The call fails only if no other copy may be in the log.
      */
     void onOverloaded(ProposeCall<?> call) {
-        overload.onRefused(turnNanos);
+        unnumbered.onFailed();
         if (call.submissions() > 0) {
             call.holdUntil(turnNanos + REFUSED_PAUSE_NANOS);
             unsent.add(call);
         } else if (session.take(call)) {
-            call.fail(overloaded());
+            call.fail(CallerQueue.overloaded());
         }
-    }
-
-    private static PaxosException overloaded() {
-        return new PaxosException.Overloaded("more commands arrive than the cluster can serve before their deadlines;"
-                + " the command was not executed, try again later or send fewer commands");
     }
 
     /**
@@ -260,11 +271,12 @@ public final class PendingProposals {
      */
     public void termChanged(long token) {
         term = token;
-        for (ProposeCall<?> waiting : unnumbered) {
+        forwards.clear();
+        unnumbered.forEach(waiting -> {
             if (!waiting.isAllowedIn(token)) {
                 waiting.withdraw(ProposeCall.TERM_ENDED);
             }
-        }
+        });
         session.forEach(numbered -> {
             if (!numbered.isAllowedIn(token)) {
                 withdraw(numbered, ProposeCall.TERM_ENDED);
@@ -302,7 +314,6 @@ public final class PendingProposals {
      */
     public void leaderChanged() {
         unsent.clear();
-        received = Set.of();
         openings = 0;
         session.forEach(this::sendAgain);
     }
@@ -325,7 +336,7 @@ public final class PendingProposals {
     public void onConnected() {
         openings = 0;
         session.forEach(call -> {
-            if (call.isInFlight() && !received.contains(call.forward())) {
+            if (call.isInFlight() && !forwards.isConfirmed(call)) {
                 sendAgain(call);
             }
         });
@@ -343,8 +354,7 @@ public final class PendingProposals {
      */
     public void retry(long nowNanos, LeaderLink link) {
         linkDelayNanos = link.delayNanos();
-        Set<Long> confirmed = received;
-        received = Set.of();
+        Set<Long> confirmed = forwards.takeConfirmed();
         session.forEach(call -> {
             if (!call.isInFlight()) {
                 return;
@@ -355,7 +365,7 @@ public final class PendingProposals {
                     && (call.forward() == 0 || link.isLost(call.sentNanos(), call.forwardBytes()))) {
                 sendAgain(call);
             } else if (isConfirmed) {
-                confirm(call.forward());
+                forwards.confirm(call.forward());
             }
         });
     }
@@ -364,19 +374,12 @@ public final class PendingProposals {
         return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, submissions - 1) + linkDelayNanos;
     }
 
-    private void confirm(long forward) {
-        if (received.isEmpty()) {
-            received = new HashSet<>();
-        }
-        received.add(forward);
-    }
-
     /** Handles the leader's confirmation of a forward, and its refusal of some of the forward's commands. */
     public void onReceipt(ControlMessage.ForwardReceipt receipt) {
-        if (receipt.id() == 0) {
-            return; // no forward has this id, which stands for a command that was not forwarded
+        if (receipt.id() == 0 || term != 0) {
+            return; // the id 0 stands for a command that was not forwarded, and a leader has no forwards
         }
-        confirm(receipt.id());
+        forwards.confirm(receipt.id());
         long last = Math.min(receipt.lastRefused(), session.next() - 1);
         for (long sequence = Math.max(receipt.firstRefused(), session.floor()); sequence <= last; sequence++) {
             ProposeCall<?> call = session.find(sequence);
@@ -437,7 +440,7 @@ public final class PendingProposals {
             return false;
         }
         earliestDeadline = Long.MAX_VALUE;
-        unnumbered.removeIf(call -> expired(call, now));
+        unnumbered.removeExpired(call -> expired(call, now));
         session.forEach(call -> {
             if (expired(call, now)) {
                 session.take(call);
@@ -470,9 +473,8 @@ public final class PendingProposals {
 
     /** Fails all calls, because the node is stopping. */
     public void failAll(StopReason stopReason) {
-        for (ProposeCall<?> call : unnumbered) {
-            call.fail(stopReason.exception(false));
-        }
+        unnumbered.forEach(call -> call.fail(stopReason.exception(false)));
+        forwards.clear();
         unnumbered.clear();
         session.takeAll(call -> call.fail(stopReason.exception(call.submissions() > 0)));
     }

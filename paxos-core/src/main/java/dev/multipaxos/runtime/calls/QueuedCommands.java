@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import java.util.ArrayList;
 import java.util.List;

@@ -501,7 +501,7 @@ public final class Applier implements Job {
         execution.execute(slot, value, completionSink);
         meters.applied(begun, slot, value);
         long nowNanos = nanoTime.getAsLong();
-        progress = progress.after(slot, queuedNanos, begunNanos, nowNanos);
+        progress = progress.after(slot, snapshots.execution().appliedCommands(), queuedNanos, begunNanos, nowNanos);
         executed = slot;
         runWaiting();
         if (executed % PUBLISH_SLOTS == 0 || nowNanos - flushedNanos >= PUBLISH_NANOS) {
@@ -591,8 +591,7 @@ public final class Applier implements Job {
         }
         LOG.info("restored a snapshot of slot {}, {} bytes; was at slot {}", id.slot(), id.bytes(), executed);
         completionSink.skipped(); // before any command after the snapshot is executed
-        long nowNanos = nanoTime.getAsLong();
-        progress = new ApplyProgress(id.slot(), nowNanos, nowNanos, progress.busyNanos(), progress.workNanos());
+        progress = progress.skippedTo(id.slot(), nanoTime.getAsLong());
         executed = id.slot();
         installed = executed;
         keptUpTo = executed;

@@ -68,6 +68,7 @@ public final class Execution<C, R> implements SlotExecution {
     private @Nullable EncodedService<C, R> service; // null unless the state machine is attached as a service
     private @Nullable QueryRunner queryRunner;
     private boolean wasApplied; // whether the current command has reached the state machine
+    private long appliedCommands;
     private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
@@ -263,6 +264,11 @@ public final class Execution<C, R> implements SlotExecution {
         publish();
     }
 
+    /** {@return how many commands the state machine has applied since this object was created} */
+    long appliedCommands() {
+        return appliedCommands;
+    }
+
     private void notApplied(long slot, int index, CommandReader command) {
         if (command.session() == MetadataUpdate.SESSION) {
             metadata.execute(slot, command.sequence(), command.payload());
@@ -301,6 +307,7 @@ public final class Execution<C, R> implements SlotExecution {
                             resultSink.ended(command, Status.UNKNOWN, Bytes.EMPTY);
                             return;
                         }
+                        appliedCommands++;
                         Bytes answer = apply(at, command);
                         if (digestAccumulator != null) {
                             digestAccumulator.answered(at.slot(), command.session(), command.sequence(), answer);

@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.calls.ClientOutcomes.ClientLost;
 import dev.multipaxos.runtime.calls.ClientOutcomes.ClientReply;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Allocation;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
@@ -116,5 +117,18 @@ class ClientOutcomesTest {
             }
             many.flush();
         }
+    }
+
+    @Test
+    void results_are_sent_from_within_a_slot_that_takes_long() {
+        CallOutcomes outcomes = new CallOutcomes(new ProposalOutcomes(new ClientSession<>(16), mailbox), clients);
+        clients.watch(5, CONNECTION);
+        outcomes.ended(CommandAt.of(new Command(Command.Kind.APPLY, 5, 1, 1, Bytes.EMPTY)), Status.OK, Bytes.EMPTY);
+        assertThat(mailbox.drain()).isEmpty();
+
+        outcomes.hurry();
+        outcomes.ended(CommandAt.of(new Command(Command.Kind.APPLY, 5, 2, 1, Bytes.EMPTY)), Status.OK, Bytes.EMPTY);
+
+        assertThat(mailbox.drain()).singleElement().isInstanceOf(ClientReply.class);
     }
 }

@@ -12,7 +12,9 @@ import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -37,6 +39,7 @@ class PendingProposalsTest {
     private static final class SilentLeader implements PendingProposals.Target {
         private final List<Command> taken = new ArrayList<>();
         private long nowNanos;
+        private long forward; // 0 if the commands are proposed locally
 
         @Override
         public boolean exists() {
@@ -46,7 +49,9 @@ class PendingProposalsTest {
         @Override
         public void send(Command command, @Nullable ProposeCall<?> call) {
             taken.add(command);
-            if (call != null) {
+            if (call != null && forward != 0) {
+                call.forwarded(forward, nowNanos);
+            } else if (call != null) {
                 call.proposed(nowNanos);
             }
         }
@@ -97,6 +102,59 @@ class PendingProposalsTest {
         ProposeCall<String> call = new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE);
         proposals.add(call);
         return call;
+    }
+
+    /** Sends the pending calls in the forward with the given id. */
+    private void forward(long id, long nowNanos) {
+        leader.forward = id;
+        leader.nowNanos = nowNanos;
+        proposals.submit(leader, nowNanos);
+    }
+
+    @Test
+    void a_refusal_fails_the_commands_that_it_names_with_overloaded() {
+        ProposeCall<String> first = added();
+        ProposeCall<String> second = added();
+        openSession();
+        forward(9, 0);
+
+        proposals.onReceipt(new ControlMessage.ForwardReceipt(9, 2, 2));
+
+        assertThat(first.future()).isNotDone();
+        assertThat(second.future())
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withCauseInstanceOf(PaxosException.Overloaded.class);
+    }
+
+    @Test
+    void a_refused_retry_of_a_command_that_may_be_in_the_log_is_sent_again() {
+        ProposeCall<String> call = added();
+        openSession();
+        forward(9, 0);
+        proposals.leaderChanged();
+        forward(10, 0);
+
+        proposals.onReceipt(new ControlMessage.ForwardReceipt(10, 1, 1));
+        proposals.onReceipt(new ControlMessage.ForwardReceipt(10, 1, 1)); // The network may duplicate it.
+        forward(11, 1_000_000_000);
+
+        assertThat(call.future()).isNotDone();
+        assertThat(leader.taken).hasSize(3);
+    }
+
+    @Test
+    void a_command_that_the_leader_has_confirmed_is_not_resent_when_it_is_late_or_the_connection_is_new() {
+        added();
+        openSession();
+        forward(9, 0);
+        proposals.onReceipt(new ControlMessage.ForwardReceipt(9, 0, 0));
+
+        wait(1, 30);
+        proposals.onConnected();
+        forward(10, 30 * RETRY_NANOS);
+
+        assertThat(leader.taken).hasSize(1);
     }
 
     /** The snapshot may already include the command's effect, so the retry must be recognizable as a duplicate. */

@@ -15,4 +15,18 @@ class RequestBudgetTest {
         assertThat(requestBudget.count()).isEqualTo(3);
         assertThat(requestBudget.bytes()).isEqualTo(100);
     }
+
+    @Test
+    void a_full_budget_of_a_host_keeps_a_bounded_reserve() {
+        RequestBudget host = new RequestBudget(1, 100);
+        RequestBudget group = new GroupBudget(host, "g", 1, 100);
+        assertThat(group.enter(1, 100)).isTrue();
+        assertThat(group.enter(1, 0)).isFalse();
+        assertThat(host.rejected()).isEqualTo(1);
+
+        for (int i = 0; i < 64; i++) {
+            assertThat(group.enterReserved(29)).isTrue();
+        }
+        assertThat(group.enterReserved(29)).isFalse();
+    }
 }

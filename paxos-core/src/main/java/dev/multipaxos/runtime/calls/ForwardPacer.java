@@ -1,0 +1,106 @@
+package dev.multipaxos.runtime.calls;
+
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Tracks which forwarded commands have reached the leader, and limits those that are still in transit. A command that
+ * waits on a full link can be neither refused nor checked against its deadline, so it should wait on this node instead.
+ * Owned by the event loop.
+ */
+final class ForwardPacer {
+
+    /** A flight ends at this size, so that the time of the first flight is the latency of the link. */
+    static final int FLIGHT_BYTES = 16 << 10;
+
+    /** The flight of an expired call is given up after this multiple of the time at which it is overdue. */
+    private static final int EXPIRED_PATIENCE = 4;
+
+    /**
+     * Commands that were forwarded together. They have arrived once the last of them has arrived.
+     *
+     * @param bytesAhead the bytes that were in transit when the commands were sent
+     */
+    private record Flight(ProposeCall<?> last, long sentNanos, long bytes, long bytesAhead) {}
+
+    private final ByteWindow window = new ByteWindow();
+    private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
+    private long bytes;
+    private boolean isUsed;
+    private Set<Long> confirmed = Set.of(); // the ids of the pending forwards for which the leader has sent a receipt
+
+    void onSent(ProposeCall<?> last, long sentBytes, long nowNanos) {
+        flights.add(new Flight(last, nowNanos, sentBytes, bytes));
+        bytes += sentBytes;
+        isUsed = true;
+    }
+
+    /** {@return whether commands have been forwarded to the current leader} */
+    boolean isUsed() {
+        return isUsed;
+    }
+
+    void confirm(long forward) {
+        if (confirmed.isEmpty()) {
+            confirmed = new HashSet<>();
+        }
+        confirmed.add(forward);
+    }
+
+    boolean isConfirmed(ProposeCall<?> call) {
+        return !confirmed.isEmpty() && confirmed.contains(call.forward());
+    }
+
+    /** Returns the confirmed forwards and forgets them. The caller confirms those that are still pending again. */
+    Set<Long> takeConfirmed() {
+        Set<Long> taken = confirmed;
+        confirmed = Set.of();
+        for (Flight flight : flights) {
+            if (taken.contains(flight.last().forward())) {
+                confirm(flight.last().forward());
+            }
+        }
+        return taken;
+    }
+
+    /** Releases the flights that have ended, and returns how many more bytes may be forwarded now. */
+    long room(long nowNanos) {
+        for (Flight first = flights.peek(); first != null; first = flights.peek()) {
+            long tookNanos = nowNanos - first.sentNanos();
+            if (hasArrived(first, nowNanos)) {
+                window.onDelivered(tookNanos, first.bytesAhead() + first.bytes(), first.bytesAhead() == 0);
+            } else if (mayBeInTransit(first, nowNanos)) {
+                boolean isOverdue = bytes > ByteWindow.BYTES_MIN && tookNanos > window.overdueNanos();
+                return isOverdue ? 0 : window.bytesMax() - bytes;
+            }
+            bytes -= flights.remove().bytes();
+        }
+        return window.bytesMax();
+    }
+
+    private boolean hasArrived(Flight flight, long nowNanos) {
+        ProposeCall<?> last = flight.last();
+        return isConfirmed(last) || (last.isOver() && last.deadlineNanos() - nowNanos > 0);
+    }
+
+    private boolean mayBeInTransit(Flight flight, long nowNanos) {
+        ProposeCall<?> last = flight.last();
+        if (last.forward() == 0 || last.sentNanos() != flight.sentNanos()) {
+            return false; // it was never sent, was refused, or was found to be lost
+        }
+        // A call that has expired still occupies the link. But it is not resent, and may never get a receipt.
+        return !last.isOver()
+                || (nowNanos - flight.sentNanos() < EXPIRED_PATIENCE * window.overdueNanos()
+                        && flights.stream().noneMatch(later -> hasArrived(later, nowNanos)));
+    }
+
+    /** Forgets everything, because the leader has changed. */
+    void clear() {
+        window.reset();
+        flights.clear();
+        bytes = 0;
+        isUsed = false;
+        confirmed = Set.of();
+    }
+}
