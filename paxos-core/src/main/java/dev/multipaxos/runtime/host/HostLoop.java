@@ -293,6 +293,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
      * (the group of all hosts) has accepted a heartbeat from that host.
      */
     void onFrame(int from, Envelope address, Bytes frame) {
+        peers.onTraffic(from);
         if (slotPaths.offer(from, address.group(), frame)) {
             shortFrames++;
             return;

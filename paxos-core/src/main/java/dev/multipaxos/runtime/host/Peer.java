@@ -21,6 +21,7 @@ final class Peer {
     private long claimsUpTo;
     private boolean lacksClaims;
     private int ticksUntilTimeout; // The ticks until the peer times out.
+    private int timeoutTicks; // The full timeout, as of the last heartbeat.
     private boolean acknowledgesThisHost;
     private long echoed; // The number of the last heartbeat that the peer acknowledged.
     private boolean isConnected;
@@ -89,6 +90,13 @@ final class Peer {
                 ticksUntilTimeout > 0 ? lastStatus.life() : 0, lastStatus.number(), claimsUpTo, lacksClaims);
     }
 
+    /** Restarts the timeout of a peer that has not timed out, because its next heartbeat may be queued on the link. */
+    void onTraffic() {
+        if (ticksUntilTimeout > 0) {
+            ticksUntilTimeout = timeoutTicks;
+        }
+    }
+
     void pass(int ticks) {
         ticksUntilTimeout = Math.max(0, ticksUntilTimeout - ticks);
         steadyTicks = isInTouch() ? steadyTicks + ticks : 0;
@@ -121,6 +129,7 @@ final class Peer {
         if (sender.life() > lastStatus.life() || sender.number() >= lastStatus.number()) {
             lastStatus = sender;
             ticksUntilTimeout = patienceTicks;
+            timeoutTicks = patienceTicks;
             lacksClaims = more.to() > claimsUpTo;
             acknowledgesThisHost = hostHeartbeat.heard().life() == ownLife;
             if (acknowledgesThisHost) {

@@ -7,10 +7,12 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,6 +51,7 @@ final class Peers {
     private final NodeIdentity self;
     private final int electionTicks;
     private final Map<Integer, Peer> all = new TreeMap<>();
+    private final BitSet hasTraffic = new BitSet(); // The hosts from which a frame has arrived since the last tick.
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
@@ -110,7 +113,8 @@ final class Peers {
                     Math.min(timeoutGrowth + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
         }
         long silenceNanos = host.catalogNode().assembly().links().silenceNanosMax(from);
-        int patienceTicks = Math.max(electionTicks, (int) (silenceNanos / host.timing().tick().toNanos()));
+        int patienceTicks = Math.max(
+                electionTicks, (int) (silenceNanos / host.timing().tick().toNanos()));
         peer.onBeat(hostHeartbeat, self.bootCount(), patienceTicks + timeoutGrowth / REMEMBERED, changed);
         HostHeartbeat.Sender now = peer.lastStatus();
         if (now.life() != before.life()
@@ -121,12 +125,23 @@ final class Peers {
         notice(peer);
     }
 
+    /** Records that a frame of a group has arrived, which shows that its host is alive. */
+    void onTraffic(int from) {
+        if (from <= HostEntry.ID_MAX) {
+            hasTraffic.set(from);
+        }
+    }
+
     void pass(int ticks) {
         timeoutGrowth = Math.max(0, timeoutGrowth - ticks);
         for (Peer peer : all.values()) {
+            if (hasTraffic.get(peer.id())) {
+                peer.onTraffic();
+            }
             peer.pass(ticks);
             notice(peer);
         }
+        hasTraffic.clear();
     }
 
     private void notice(Peer peer) {

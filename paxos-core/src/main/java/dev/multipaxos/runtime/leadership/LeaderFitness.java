@@ -237,10 +237,14 @@ public final class LeaderFitness {
             return true;
         }
         LinkDrain drain = reports.machine().drain();
-        drain.begin(reports.own().quorumNanos(), nowNanos);
+        long recentNanos = reports.own().quorumNanos();
+        drain.begin(recentNanos, nowNanos);
         long drainedNanos = reports.quorumNanos(self, peer -> drain.distanceNanos(peer, nowNanos));
         Candidate other = reports.of(comparison.better(), nowNanos);
-        return other != null && FitnessRules.isFarther(drainedNanos, other.quorumNanos());
+        // A distance is steady. A round trip that has changed is due to a queue, which the peers' traffic may fill too.
+        return other != null
+                && FitnessRules.isFarther(drainedNanos, other.quorumNanos())
+                && Math.abs(drainedNanos - recentNanos) <= recentNanos / 4;
     }
 
     /** On a host, only requested reports can show that another state machine is faster. */

@@ -181,6 +181,40 @@ class FitnessTest {
     }
 
     @Test
+    void a_distant_leader_that_an_operator_has_selected_stays_unless_it_hangs() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            startWithLoad(cluster);
+            int distant = cluster.others(cluster.leader()).get(0);
+            cluster.roundTrip(distant, 100 * MILLI);
+            cluster.pass(2 * SECOND);
+
+            cluster.await(cluster.node(cluster.leader()).transferLeadership(0, distant));
+            cluster.pass(SECOND);
+            assertThat(cluster.passUntil(15 * SECOND, () -> cluster.leader() != distant))
+                    .isFalse();
+
+            cluster.node(distant).applyMicros = ResourceProcess.FOREVER;
+            assertThat(cluster.passUntil(2 * SECOND, () -> cluster.leader() != distant))
+                    .isTrue();
+        });
+    }
+
+    @Test
+    void a_leader_that_was_elected_in_a_distant_region_is_replaced() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(200 * MILLI);
+            startWithLoad(cluster);
+            int distant = cluster.leader();
+
+            cluster.roundTrip(10 * MILLI);
+            cluster.roundTrip(distant, 200 * MILLI);
+
+            assertThat(cluster.passUntil(15 * SECOND, () -> cluster.leader() != distant))
+                    .isTrue();
+        });
+    }
+
+    @Test
     void a_pause_of_all_processes_causes_no_transfer() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.applyCost(20 * MILLI);
