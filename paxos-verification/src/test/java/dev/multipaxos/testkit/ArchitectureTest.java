@@ -90,7 +90,7 @@ class ArchitectureTest {
             "dev.multipaxos.storage",
             List.of("disk", "inspect", "io", "crypto", "format", "directory", "journal", "snapshot", "verify", ""),
             "dev.multipaxos.transport.netty",
-            List.of("io", "tls", "connection", "server", "client", "client.routing", ""));
+            List.of("io", "tls", "connection", "server", "client.connect", "client", "client.routing", ""));
 
     /** The exported types that internal packages of the same module may use. */
     private static final Set<String> PUBLIC_VALUE_TYPES = Set.of(

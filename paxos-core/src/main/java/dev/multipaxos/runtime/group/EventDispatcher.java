@@ -248,7 +248,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     public void onReachable(PeerGate.Reachable peer) {
         if (peer.connected()) {
             FeatureLevels levels = parts.handshake().levels(peer.node());
-            parts.outbox().links().onConnected(peer.node(), levels.covers(FeatureLevels.FLOW));
+            parts.outbox().links().onConnected(peer.node(), levels.covers(FeatureLevels.FLOW), parts.outbox());
             if (levels.covers(FeatureLevels.MEMBERS)) {
                 parts.outbox()
                         .send(

@@ -31,6 +31,9 @@ public final class FlowControl implements Driver.Network {
     /** A smaller response is repeated freely, because it costs little more than a probe. */
     private static final int CHEAP_BYTES_MAX = 1_024;
 
+    /** About the size of a proposal's header, and more than the size of a value's entry in a header. */
+    private static final int HEADER_BYTES = 64;
+
     private final Outbox outbox;
     private final PeerLinks links;
     private final IntFunction<FeatureLevels> levels;
@@ -63,7 +66,7 @@ public final class FlowControl implements Driver.Network {
     public void send(int to, Message message) {
         if (message instanceof Accept accept) {
             FollowerFlow follower = follower(to);
-            if (follower.takes(accept, links) && outbox.offer(to, accept)) {
+            if (follower.takes(accept, links) && propose(to, follower.link(), accept)) {
                 follower.values()
                         .add(accept.slot(), accept.slot(), accept.value().bytes());
             }
@@ -74,6 +77,20 @@ public final class FlowControl implements Driver.Network {
         } else if (outbox.offer(to, message) && message instanceof Promise chunk) {
             onPromiseSent(to, chunk);
         }
+    }
+
+    /** Sends a proposal now or when the link's window has room, and returns false if it was dropped. */
+    private boolean propose(int to, LinkState link, Accept accept) {
+        if (!link.isWindowed(accept.value().bytes())) {
+            return outbox.offer(to, accept);
+        }
+        int bytes = accept.value().bytes() + HEADER_BYTES;
+        if (!link.window().admits(bytes)) {
+            return link.window().keep(bytes, () -> outbox.offer(to, accept));
+        }
+        boolean isQueued = outbox.offer(to, accept);
+        link.afterWindowed(links.nowNanos());
+        return isQueued;
     }
 
     private void sendChosen(int to, CatchUpReply reply) {
@@ -109,7 +126,7 @@ public final class FlowControl implements Driver.Network {
     private static int frameBytes(List<Value> values) {
         int bytes = 0;
         for (Value value : values) {
-            bytes += value.bytes() + 64;
+            bytes += value.bytes() + HEADER_BYTES;
         }
         return bytes;
     }

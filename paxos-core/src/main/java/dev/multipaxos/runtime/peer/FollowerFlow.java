@@ -37,6 +37,10 @@ final class FollowerFlow {
         this.sampledNanos = nowNanos;
     }
 
+    LinkState link() {
+        return link;
+    }
+
     int member() {
         return member;
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,8 @@ final class LinkState {
     private final long electionNanos;
     private final Lane shortFrames;
     private final Lane longFrames;
+    private final SendWindow window;
+    private Consumer<Probe> prober = probe -> {};
 
     private volatile boolean isConnected;
     private boolean answersProbes;
@@ -64,12 +67,29 @@ final class LinkState {
         this.electionNanos = electionNanos;
         this.shortFrames = new Lane(nowNanos);
         this.longFrames = new Lane(nowNanos);
+        this.window = new SendWindow(electionNanos / 2);
         this.interruptedNanos = nowNanos;
         this.longPauseNanos = heartbeatNanos;
     }
 
     RoundTripEstimate roundTrip() {
         return roundTrip;
+    }
+
+    SendWindow window() {
+        return window;
+    }
+
+    /** {@return whether a proposal of this size must pass the {@link #window}} */
+    boolean isWindowed(int payloadBytes) {
+        return isConnected && answersProbes && payloadBytes <= SHORT_PAYLOAD_BYTES_MAX;
+    }
+
+    /** Sends a probe if the window needs an acknowledgement. Called after each frame that has passed the window. */
+    void afterWindowed(long nowNanos) {
+        if (window.needsProbe()) {
+            prober.accept(probe(shortFrames, nowNanos));
+        }
     }
 
     boolean isConnected() {
@@ -86,7 +106,10 @@ final class LinkState {
         return interruptions;
     }
 
-    void onConnected(boolean understandsProbes, long nowNanos) {
+    /** Records a new connection, on which the given action sends a probe. */
+    void onConnected(boolean understandsProbes, Consumer<Probe> sendProbe, long nowNanos) {
+        prober = sendProbe;
+        window.clear();
         isConnected = true;
         answersProbes = understandsProbes;
         shortFrames.probedNanos = nowNanos - electionNanos;
@@ -95,6 +118,7 @@ final class LinkState {
 
     void onDisconnected() {
         isConnected = false;
+        window.clear();
     }
 
     /** Records that a connection was replaced, so that the frames sent so far will not arrive later. */
@@ -147,9 +171,13 @@ final class LinkState {
     }
 
     private Probe probe(Lane lane, long nowNanos) {
-        lane.probedNanos = nowNanos;
+        // The groups of a host read the clock at different times, so a caller's time may be slightly in the past.
+        lane.probedNanos = nowNanos - lane.probedNanos > 0 ? nowNanos : lane.probedNanos + 1;
         lane.isWanted &= !lane.isDue(nowNanos);
-        return new Probe(nowNanos, lane == longFrames, false, 0);
+        if (lane == shortFrames) {
+            window.onProbe(lane.probedNanos);
+        }
+        return new Probe(lane.probedNanos, lane == longFrames, false, 0);
     }
 
     void onResponse(Probe response, long nowNanos) {
@@ -164,6 +192,10 @@ final class LinkState {
         peerWriteNanos = Math.max(Math.min(response.writeNanos(), limitNanos), peerWriteNanos - peerWriteNanos / 4);
         if (!response.isLong()) {
             roundTrip.add(Math.min(nowNanos - sentNanos, limitNanos));
+            window.onResponse(sentNanos, nowNanos);
+            while (window.sendNext()) {
+                afterWindowed(nowNanos);
+            }
         }
     }
 }

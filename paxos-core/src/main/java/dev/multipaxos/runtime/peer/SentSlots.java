@@ -24,6 +24,7 @@ final class SentSlots {
     private SlotRanges batch = SlotRanges.EMPTY;
     private int batchBytesMax;
     private long batchNanos;
+    private long windowPosition; // While frames of the batch wait for the link's window, the end of those; otherwise 0.
 
     SentSlots(LinkState link) {
         this.link = link;
@@ -58,7 +59,7 @@ final class SentSlots {
         if (!isRecent && !batch.containsAll(slot, slot)) {
             return false;
         }
-        if (batch.isEmpty() || link.isSettled(batchNanos, batchBytesMax, nowNanos)) {
+        if (batch.isEmpty() || isBatchSettled(nowNanos)) {
             batch = SlotRanges.EMPTY;
             if (!isRecent) {
                 link.onLoss();
@@ -68,11 +69,22 @@ final class SentSlots {
             batch = recent;
             batchBytesMax = recentBytesMax;
             batchNanos = nowNanos;
+            windowPosition = link.window().offeredUpTo();
             recent = SlotRanges.EMPTY;
             recentBytesMax = 0;
-            return !link.isSettled(batchNanos, batchBytesMax, nowNanos); // This asks for the probe.
+            return !isBatchSettled(nowNanos); // This asks for the probe.
         }
         return true;
+    }
+
+    private boolean isBatchSettled(long nowNanos) {
+        if (!link.window().hasSent(windowPosition)) {
+            return false;
+        } else if (windowPosition != 0) {
+            windowPosition = 0;
+            batchNanos = nowNanos;
+        }
+        return link.isSettled(batchNanos, batchBytesMax, nowNanos);
     }
 
     /** {@return the last slot of the run from {@code first} on in which no slot may be in transit} */

@@ -22,7 +22,7 @@ class PeerLinksTest {
     private long now = 1;
 
     PeerLinksTest() {
-        link.onConnected(true, now++);
+        link.onConnected(true, unanswered::add, now++);
     }
 
     /** Advances the time while the protocol keeps asking for a slot, and returns whether it may be sent again. */
@@ -81,6 +81,22 @@ class PeerLinksTest {
     }
 
     @Test
+    void a_proposal_that_waits_for_the_window_is_in_transit() {
+        assertThat(link.window().admits(1 << 20)).isTrue();
+        List<String> released = new ArrayList<>();
+        assertThat(link.window().admits(SHORT)).isFalse();
+        link.window().keep(SHORT, () -> released.add("slot 1"));
+        sent.add(1, 1, SHORT);
+
+        assertThat(isResentWithin(1_000, 1, false, false, 0)).isFalse();
+        assertThat(released).isEmpty();
+        link.onResponse(new Probe(unanswered.get(unanswered.size() - 1).sentNanos(), false, true, 0), now);
+
+        assertThat(released).containsExactly("slot 1");
+        assertThat(sent.isInTransit(1, now)).as("the probe preceded the proposal").isTrue();
+    }
+
+    @Test
     void a_replaced_connection_is_evidence() {
         sent.add(1, 1, LONG);
         assertThat(isResentWithin(1_000, 1, false, false, 0)).isFalse();
@@ -111,7 +127,7 @@ class PeerLinksTest {
 
     @Test
     void a_peer_of_an_earlier_version_gets_no_probes_and_a_copy_after_the_election_timeout() {
-        link.onConnected(false, now++);
+        link.onConnected(false, unanswered::add, now++);
         sent.add(1, 1, LONG);
 
         assertThat(isResentWithin(ELECTION - 10, 1, false, false, 0)).isFalse();

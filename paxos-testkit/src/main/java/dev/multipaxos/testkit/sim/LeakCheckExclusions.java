@@ -78,6 +78,7 @@ final class LeakCheckExclusions {
             runtime.peer.FollowerFlow answerBytes
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
+            runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
             runtime.calls.CallerOverload budgetRefusals floor

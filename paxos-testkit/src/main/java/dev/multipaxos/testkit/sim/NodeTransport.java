@@ -30,17 +30,17 @@ final class NodeTransport extends SimulatedTransport {
     }
 
     /** Sets the protocol message that the next frame carries. */
-    void nextMessage(Message message) {
+    void nextMessage(@Nullable Message message) {
         nextMessage = message;
     }
 
     @Override
     SimulatedNetwork.Parcel parcel(int peer, Bytes frame) {
-        Message message = nextMessage;
+        Message message = nextMessage != null ? nextMessage : delayedProposal(frame);
         nextMessage = null;
         if (message == null && node.simulation().foreignState().isJoiner(peer)) {
             Checks.check(
-                    !(controlMessage(frame) instanceof ControlMessage.SnapshotRequest),
+                    !(decode(frame) instanceof ControlMessage.SnapshotRequest),
                     () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
         }
         return new SimulatedNetwork.Parcel(frame, message, "", false);
@@ -52,8 +52,13 @@ final class NodeTransport extends SimulatedTransport {
         return new SimulatedNetwork.Parcel(frame, null, "", false);
     }
 
+    /** {@return the frame's proposal, which has waited for the link's window; null for any other frame} */
+    private static @Nullable Message delayedProposal(Bytes frame) {
+        return decode(frame) instanceof Message.Accept accept ? accept : null;
+    }
+
     private void noticeRepeat(int peer, Bytes frame) {
-        if (controlMessage(frame) instanceof ControlMessage.SnapshotChunk part) {
+        if (decode(frame) instanceof ControlMessage.SnapshotChunk part) {
             ControlMessage.SnapshotChunk before = parts.put(peer, part);
             if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
                 node.observer().hit(Situation.TRANSFER_RESUMED);
@@ -62,12 +67,15 @@ final class NodeTransport extends SimulatedTransport {
     }
 
     /** {@return the control message in a frame, or null if the frame holds a protocol message} */
-    private static @Nullable ControlMessage controlMessage(Bytes frame) {
-        List<ControlMessage> found = new ArrayList<>();
+    /** {@return the frame's {@link Message} or {@link ControlMessage}} */
+    private static Object decode(Bytes frame) {
+        List<Object> found = new ArrayList<>();
         try {
             PeerCodec.decode(frame, new PeerFrames() {
                 @Override
-                public void onMessage(Envelope envelope, Message message) {}
+                public void onMessage(Envelope envelope, Message message) {
+                    found.add(message);
+                }
 
                 @Override
                 public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
@@ -77,6 +85,6 @@ final class NodeTransport extends SimulatedTransport {
         } catch (WireException e) {
             throw new AssertionError("a frame that a node sent cannot be decoded: " + e, e);
         }
-        return found.isEmpty() ? null : found.get(0);
+        return found.get(0);
     }
 }
