@@ -7,6 +7,8 @@ final class FlowMutants {
 
     private static final String LINKS = "testkit.sim.LinkEfficiencyTest.";
     private static final String FAULTS = "testkit.sim.FaultEfficiencyTest.";
+    private static final String MEMBERS = "testkit.sim.SlowMemberEfficiencyTest.";
+    private static final String OVERLOAD = "testkit.sim.OverloadEfficiencyTest.";
     private static final String RELAYS = "transport.netty.RelayTest.";
 
     private FlowMutants() {}
@@ -48,6 +50,63 @@ final class FlowMutants {
                                 "Math.min(electionTicks + extension,",
                                 "Math.min(5 * heartbeatTicks + extension,")
                         .foundBy(LINKS + "a_short_round_trip_does_not_shorten_the_configured_election_timeout"));
+    }
+
+    static List<Mutant> fitness() {
+        return List.of(
+                Mutant.runtime(
+                                "leadership/LeaderFitness",
+                                "SLOWNESS_IS_ABSOLUTE",
+                                "a slow leader leaves although the other members are just as slow",
+                                "case APPLY_SLOW -> FitnessRules.appliesSlower(own, other);",
+                                "case APPLY_SLOW -> own.apply().isHeavy();")
+                        .foundBy(MEMBERS + "the_leader_stays_when_all_members_are_equally_slow"),
+                Mutant.runtime(
+                                "leadership/LeaderFitness",
+                                "EXPENSIVE_COMMAND_IS_HANG",
+                                "a leader leaves during a command that takes just as long on every member",
+                                "overtakenNanos >= 2 * rules.periodNanos() && rules.applyHangs(own, other)",
+                                "rules.hangs(own)")
+                        .foundBy(MEMBERS + "the_leader_stays_during_one_expensive_command"),
+                Mutant.runtime(
+                                "leadership/AdmissionControl",
+                                "UNFIT_NEVER_LEADS",
+                                "a member whose state machine hangs does not lead even if no other member can",
+                                "boolean may = !isWitness &&",
+                                "boolean may = parts.fitness().stallNanos() < hangNanos && !isWitness &&")
+                        .foundBy(MEMBERS + "an_unfit_member_leads_when_no_other_can"),
+                Mutant.runtime(
+                                "leadership/TransferRateLimit",
+                                "TRANSFERS_UNLIMITED",
+                                "the leadership moves as often as another member looks better",
+                                "count == 0 || nowNanos - lastNanos >= pauseNanos()",
+                                "true")
+                        .foundBy(MEMBERS + "leadership_does_not_chase_a_slowness_that_keeps_moving"));
+    }
+
+    static List<Mutant> overload() {
+        return List.of(
+                Mutant.runtime(
+                                "calls/CommandQueue",
+                                "OVERLOADED_BUT_LOGGED",
+                                "the leader proposes a forwarded command that it has refused as overloaded",
+                                "uncount(entry);\n        refuse(now, entry);",
+                                "refuse(now, entry);\n        enqueue(now, entry, nowNanos);")
+                        .foundBy(OVERLOAD + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
+                Mutant.runtime(
+                                "calls/PendingProposals",
+                                "RETRY_IS_OVERLOADED",
+                                "a command fails as overloaded although an earlier copy may be in the log",
+                                "if (call.submissions() > 0) {\n            call.holdUntil(",
+                                "if (false) {\n            call.holdUntil(")
+                        .foundBy(OVERLOAD + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
+                Mutant.runtime(
+                                "calls/OverloadDetector",
+                                "BURST_IS_OVERLOAD",
+                                "the leader takes any lasting queue for an overload, although its commands would meet their deadlines",
+                                "failed * APPLIED_PER_FAILURE > applied && ",
+                                "")
+                        .foundBy(OVERLOAD + "a_short_surge_that_fits_its_deadlines_completes"));
     }
 
     static List<Mutant> relays() {

@@ -49,6 +49,8 @@ final class Plants {
                     NettyMutants.all(),
                     EnduranceMutants.all(),
                     FlowMutants.links(),
+                    FlowMutants.fitness(),
+                    FlowMutants.overload(),
                     FlowMutants.relays(),
                     HostMutants.catalog(),
                     HostMutants.rest(),
