@@ -47,8 +47,8 @@ final class FlowMutants {
                                 "Parameters",
                                 "ESTIMATE_SHORTENS_TIMEOUT",
                                 "a short round trip lowers the election timeout below the configured one",
-                                "Math.min(electionTicks + extension,",
-                                "Math.min(5 * heartbeatTicks + extension,")
+                                "Math.min(election + Math.max(",
+                                "Math.min(5 * heartbeat + Math.max(")
                         .foundBy(LINKS + "a_short_round_trip_does_not_shorten_the_configured_election_timeout"));
     }
 

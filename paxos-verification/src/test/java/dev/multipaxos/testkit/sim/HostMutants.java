@@ -206,8 +206,8 @@ final class HostMutants {
                                 "LATE_HOST_GETS_NO_TIME",
                                 "the timeout after which a host counts as unreachable does not grow when heartbeats"
                                         + " are often late",
-                                "electionTicks + timeoutGrowth / REMEMBERED",
-                                "electionTicks")
+                                "patienceTicks + timeoutGrowth / REMEMBERED",
+                                "patienceTicks")
                         .foundBy(REST + "a_host_that_often_stalls_gets_a_longer_timeout"),
                 Mutant.runtime(
                                 "host/TickScheduler",

@@ -237,8 +237,8 @@ final class SnapshotMutants {
                                 "snapshot/IncomingSnapshot",
                                 "PARTS_OF_TWO_SNAPSHOTS",
                                 "parts of different snapshots are combined",
-                                "if (sender != from || !part.id().equals(name) || part.offset()",
-                                "if (sender != from || part.offset()")
+                                "if (sender != from || !part.id().equals(name) ||",
+                                "if (sender != from ||")
                         .foundBy(
                                 "runtime.snapshot.SnapshotTransferTest.parts_with_the_wrong_sender_offset_or_snapshot_are_ignored"));
     }
