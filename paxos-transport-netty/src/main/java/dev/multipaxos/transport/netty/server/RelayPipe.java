@@ -6,6 +6,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +64,10 @@ final class RelayPipe {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
+            if (!other.isActive()) {
+                ReferenceCountUtil.release(bytes);
+                return;
+            }
             idleIntervals = 0;
             other.writeAndFlush(bytes).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
             if (other.isActive() && !other.isWritable()) {
@@ -79,6 +84,7 @@ final class RelayPipe {
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
+            other.config().setAutoRead(true); // A peer that is blocked in a write would never read the remaining data.
             other.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
 
