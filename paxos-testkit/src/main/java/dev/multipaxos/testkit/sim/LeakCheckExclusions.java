@@ -50,7 +50,9 @@ final class LeakCheckExclusions {
             runtime.leadership.ApplyTimer *
             runtime.leadership.DistanceTracker *
             runtime.leadership.FitnessReports received
+            runtime.leadership.LagTracker marks
             runtime.leadership.LeaderFitness offeredTo windows
+            runtime.leadership.LinkDrain links
             runtime.leadership.MachineMonitor *
             runtime.leadership.SlowdownDetector *
             runtime.leadership.TransferRateLimit count
@@ -81,11 +83,13 @@ final class LeakCheckExclusions {
             runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
-            runtime.calls.CallerOverload budgetRefusals floor
+            runtime.calls.ByteWindow bytesMax
+            runtime.calls.CallerQueue budgetRefusals
             runtime.calls.CommandQueue budgetRefusals
-            runtime.calls.LogPacer bytesMax commandsMax history
+            runtime.calls.LogPacer commandsMax history
             runtime.calls.PendingReads askedLeader
-            runtime.execution.ApplyProgress slot
+            runtime.execution.ApplyProgress commands slot
+            runtime.execution.Execution appliedCommands
             runtime.loop.RequestBudget refusals rejected
             # failures since the last success
             runtime.calls.PendingProposals openings

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
@@ -10,7 +11,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /** Counts commands, and takes its process's {@link ResourceProcess#applyMicros} for each. */
-final class CostlyMachine implements StateMachine<Bytes, Long> {
+class CostlyMachine implements StateMachine<Bytes, Long> {
 
     private final ResourceProcess process;
     private final int group;
@@ -19,6 +20,17 @@ final class CostlyMachine implements StateMachine<Bytes, Long> {
     CostlyMachine(ResourceProcess process, int group) {
         this.process = process;
         this.group = group;
+    }
+
+    /** {@return a machine that is ordered if the process's cluster asks for that} */
+    static CostlyMachine of(ResourceProcess process, int group) {
+        return process.cluster.isOrdered ? new Ordered(process, group) : new CostlyMachine(process, group);
+    }
+
+    private static final class Ordered extends CostlyMachine implements OrderedStateMachine<Bytes, Long> {
+        Ordered(ResourceProcess process, int group) {
+            super(process, group);
+        }
     }
 
     /** {@return a command of the given size that carries the number of its call} */

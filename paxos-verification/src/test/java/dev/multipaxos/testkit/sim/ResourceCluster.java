@@ -42,6 +42,7 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
     Limits limits = Limits.defaults().withMemoryBytes(256 << 20);
     Retention retention = Retention.defaults();
     int snapshotBytes;
+    boolean isOrdered;
 
     Duration deadline = timing.callDeadline();
 
@@ -124,11 +125,16 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
         groups = hasHosts ? groupsOfHosts : 1;
         watch();
         if (node(1) instanceof ResourceHost first) {
-            await("the hosts are bootstrapped", () -> first.runtime().catalog().hosts().size() == processes.size());
+            await(
+                    "the hosts are bootstrapped",
+                    () -> first.runtime().catalog().hosts().size() == processes.size());
             IntStream.range(0, groups).mapToObj(first::create).toList().forEach(this::await);
             await("the groups are open", () -> processes.stream().allMatch(this::hasAllGroups));
             if (groups > 1) {
-                IntStream.range(0, groups).mapToObj(group -> first.prefer(group, 1)).toList().forEach(this::await);
+                IntStream.range(0, groups)
+                        .mapToObj(group -> first.prefer(group, 1))
+                        .toList()
+                        .forEach(this::await);
                 await("host 1 leads", () -> IntStream.range(0, groups).allMatch(group -> leads(first, group)));
             }
         }
@@ -264,7 +270,10 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
 
     /** {@return the ids of all members but one} */
     List<Integer> others(int member) {
-        return processes.stream().map(ResourceProcess::id).filter(id -> id != member).toList();
+        return processes.stream()
+                .map(ResourceProcess::id)
+                .filter(id -> id != member)
+                .toList();
     }
 
     /** {@return how often a member has become leader, in all groups and in the catalog of hosts} */

@@ -26,7 +26,7 @@ final class ResourceHost extends ResourceProcess {
     private static final int GROUPS_MAX = 1_000;
 
     private final GroupType<CostlyMachine, Bytes, Long> type = GroupType.of(
-            "costly", name -> new CostlyMachine(this, Integer.parseInt(name)), Codec.bytes(), Codec.int64());
+            "costly", name -> CostlyMachine.of(this, Integer.parseInt(name)), Codec.bytes(), Codec.int64());
     private @Nullable HostRuntime runtime;
 
     ResourceHost(ResourceCluster cluster, int id) {
@@ -75,7 +75,9 @@ final class ResourceHost extends ResourceProcess {
     }
 
     CompletableFuture<Integer> create(int group) {
-        return runtime().calls().create(type, String.valueOf(group), cluster.nodes().size());
+        return runtime()
+                .calls()
+                .create(type, String.valueOf(group), cluster.nodes().size());
     }
 
     CompletableFuture<Integer> prefer(int group, int leader) {

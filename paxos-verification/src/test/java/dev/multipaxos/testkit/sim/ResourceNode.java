@@ -47,7 +47,7 @@ final class ResourceNode extends ResourceProcess {
                         false,
                         false,
                         new NodeListener() {},
-                        new CostlyMachine(this, 0),
+                        CostlyMachine.of(this, 0),
                         Codec.bytes(),
                         Codec.int64(),
                         null,

@@ -171,6 +171,12 @@ final class SteppedCluster {
             }
         }
 
+        /** Closes the connection on which this member sends to a peer. The next tick reopens it. */
+        void loseConnectionTo(int peer) {
+            linked.remove(peer);
+            receiver().onPeerDisconnected(peer);
+        }
+
         /** Disconnects this member from all other members. */
         private void unlink() {
             for (Member other : members) {

@@ -1,0 +1,108 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
+import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The leader's queue under the loads that {@link OverloadEfficiencyTest} does not cover. {@link EfficiencyTrial}
+ * describes how to select seeds and parameters.
+ */
+class QueueEfficiencyTest {
+
+    private static final int COMMAND_BYTES = 100;
+
+    /** Starts a cluster with a costly {@code apply}, and returns its capacity in commands per second. */
+    private static double start(EfficiencyTrial trial, ResourceCluster cluster) {
+        cluster.roundTrip(trial.draw("rttMillis", 0, 10) * MILLI + 200);
+        cluster.start(trial.draw("groups", 1, 1));
+        long cost = trial.draw("applyMicros", 8_000, 12_000);
+        cluster.applyCost(cost);
+        return (double) SECOND / cost;
+    }
+
+    @Test
+    void ordered_commands_are_served_near_the_capacity() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.isOrdered = true;
+            double capacity = start(trial, cluster);
+            checkOverload(trial, cluster, trial.draw("proposer", 1, 3), capacity, COMMAND_BYTES);
+        });
+    }
+
+    @Test
+    void a_full_link_to_the_leader_is_served_at_its_capacity_and_leaves_no_backlog() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            int bytesPerSecond = trial.draw("megabits", 5, 10) * 125_000;
+            cluster.roundTrip(trial.draw("rttMillis", 20, 80) * MILLI);
+            cluster.limitLinks(bytesPerSecond, 50 * MILLI);
+            cluster.start(trial.draw("groups", 1, 1));
+            checkOverload(trial, cluster, cluster.others(cluster.leader()).get(0), bytesPerSecond / 4_000.0, 4_000);
+        });
+    }
+
+    private static void checkOverload(
+            EfficiencyTrial trial, ResourceCluster cluster, int member, double capacity, int commandBytes) {
+        cluster.deadline = Duration.ofSeconds(trial.draw("deadlineSeconds", 3, 3));
+        OpenLoopClient client =
+                new OpenLoopClient(cluster, () -> member, commandBytes, trial.draw("times", 2, 10) * capacity);
+        cluster.pass(trial.draw("seconds", 14, 14) * SECOND);
+        long ended = cluster.now();
+        client.rate(capacity / 2);
+        cluster.pass(4 * SECOND);
+
+        Calls during = cluster.calls().endedIn(ended - 6 * SECOND, ended);
+        Calls failed = during.where(call -> !call.isSuccess());
+        trial.atLeast("share of the capacity", during.successes().count() / 6.0 / capacity, 0.9);
+        trial.atLeast("share of Overloaded among failures", failed.share(Calls.Call::isOverloaded), 0.99);
+        trial.atMost("p90 of failures in ms", failed.millis(0.9), 1_000);
+        Calls after = cluster.calls().sentIn(ended + 2 * SECOND, ended + 3 * SECOND);
+        trial.atLeast("share of successes 2 s later", after.share(Calls.Call::isSuccess), 1);
+        trial.atMost("p50 in ms 2 s later", after.millis(0.5), 250);
+    }
+
+    @Test
+    void callers_that_wait_for_their_results_are_never_refused() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            double capacity = start(trial, cluster);
+            cluster.deadline = Duration.ofSeconds(4);
+            int member = trial.draw("proposer", 1, 3);
+            int outstanding = (int) (capacity * 4 * trial.draw("fillPercent", 60, 80) / 100);
+            List<Calls.Call> open = new ArrayList<>();
+
+            for (long until = cluster.now() + 12 * SECOND; cluster.now() < until; cluster.pass(10 * MILLI)) {
+                open.removeIf(call -> call.endedAt >= 0);
+                while (open.size() < outstanding) {
+                    open.add(cluster.propose(member, 0, COMMAND_BYTES));
+                }
+            }
+            cluster.awaitCalls();
+
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+        });
+    }
+
+    @Test
+    void a_renewal_does_not_wait_for_the_backlog_of_another_session() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            double capacity = start(trial, cluster);
+            int busy = trial.draw("busy", 1, 3);
+            OpenLoopClient surge = new OpenLoopClient(cluster, () -> busy, COMMAND_BYTES, 4 * capacity);
+            cluster.pass(3 * SECOND / 2);
+            surge.rate(0);
+
+            OpenLoopClient renewals =
+                    new OpenLoopClient(cluster, () -> cluster.others(busy).get(0), COMMAND_BYTES, 1);
+            cluster.pass(3 * SECOND);
+            renewals.rate(0);
+            cluster.awaitCalls();
+
+            trial.atMost("slowest renewal in ms", renewals.calls().millis(0.99), 400);
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+        });
+    }
+}
