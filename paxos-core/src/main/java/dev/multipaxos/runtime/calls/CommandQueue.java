@@ -98,7 +98,7 @@ final class CommandQueue {
             if (now == null) {
                 waiting.add(entry);
             } else {
-                admit(now, entry, nowNanos);
+                admit(now, entry, true, nowNanos);
             }
         }
     }
@@ -128,15 +128,18 @@ final class CommandQueue {
     private void admitAgain(Backlog now, long nowNanos) {
         List<QueuedCommands> earlier = List.copyOf(waiting);
         waiting.clear();
-        earlier.forEach(entry -> admit(now, entry, nowNanos));
+        earlier.forEach(entry -> admit(now, entry, false, nowNanos));
     }
 
-    private void admit(Backlog now, QueuedCommands entry, long nowNanos) {
+    private void admit(Backlog now, QueuedCommands entry, boolean isNew, long nowNanos) {
         for (QueuedCommands part : entry.runs()) {
             QueuedCommands.Run run = runOf(part);
+            if (run.isWork()) {
+                now.shares().onArrived(run, nowNanos);
+            }
             if (run.kind() == Command.Kind.CLOSE) {
                 waiting.add(part); // A session must not end before its commands.
-            } else if (!run.isWork() || now.shares().mayPass(run, part.count(), nowNanos)) {
+            } else if (!run.isWork() || (isNew && now.shares().mayPass(run, part.count(), nowNanos))) {
                 urgent.add(part);
             } else {
                 admitWork(now, part, nowNanos);

@@ -9,12 +9,9 @@ import java.util.Map;
  * while there is a backlog. Owned by the event loop.
  */
 final class SessionShares {
-    /** A session that has sent nothing for this long is quiet. */
-    private static final long QUIET_NANOS = 250_000_000;
-
     private static final long FORGET_NANOS = 2_000_000_000;
 
-    /** One command of a quiet session may pass the queue for every this many applied commands. */
+    /** One command may pass the queue for every this many applied commands. */
     private static final int APPLIED_PER_PASS = 16;
 
     private static final int PASSES_MAX = 16;
@@ -27,9 +24,6 @@ final class SessionShares {
         long lastArrivalNanos;
         boolean hasGap; // whether a command after highestAdmitted was refused
 
-        Share(long lastArrivalNanos) {
-            this.lastArrivalNanos = lastArrivalNanos;
-        }
     }
 
     private final Map<Long, Share> shares = new HashMap<>();
@@ -40,7 +34,8 @@ final class SessionShares {
     private Share of(QueuedCommands.Run run, long nowNanos) {
         Share share = shares.get(run.session());
         if (share == null) {
-            share = new Share(nowNanos - QUIET_NANOS);
+            share = new Share();
+            share.lastArrivalNanos = nowNanos;
             shares.put(run.session(), share);
         }
         return share;
@@ -50,20 +45,24 @@ final class SessionShares {
         credit = Math.min(PASSES_MAX * APPLIED_PER_PASS, credit + commands);
     }
 
+    void onArrived(QueuedCommands.Run run, long nowNanos) {
+        Share share = of(run, nowNanos);
+        share.lastArrivalNanos = nowNanos;
+        share.floor = Math.max(share.floor, run.floor());
+    }
+
     /**
-     * Records an arrival, and returns whether it may pass the queue. This is the small budget for renewals: a single
-     * command of a quiet session, such as the holder of a lock, does not wait for the backlog of other sessions.
+     * Decides whether new commands may pass the queue. This is the small budget for renewals: a session
+     * that has no commands in the queue, such as the holder of some locks, does not wait for the backlog of other
+     * sessions. A session that asks for more than the budget soon has commands in the queue, and so stops using it.
      */
     boolean mayPass(QueuedCommands.Run run, int count, long nowNanos) {
         Share share = of(run, nowNanos);
-        boolean isQuiet = share.waiting == 0 && nowNanos - share.lastArrivalNanos >= QUIET_NANOS;
-        share.lastArrivalNanos = nowNanos;
-        share.floor = Math.max(share.floor, run.floor());
-        if (!isQuiet || count > 1 || credit < APPLIED_PER_PASS) {
+        if (share.waiting > 0 || share.hasGap || count > credit / APPLIED_PER_PASS) {
             return false;
         }
-        credit -= APPLIED_PER_PASS;
-        share.highestAdmitted = Math.max(share.highestAdmitted, run.firstSequence());
+        credit -= count * APPLIED_PER_PASS;
+        share.highestAdmitted = Math.max(share.highestAdmitted, run.firstSequence() + count - 1);
         return true;
     }
 

@@ -99,8 +99,10 @@ class CommandQueueTest {
         add(UNKNOWN, List.of(new Command(Command.Kind.CLOSE, 5, 0, 1, Bytes.EMPTY)));
         add(UNKNOWN, List.of(new Command(Command.Kind.KEEP_ALIVE, 6, 0, 1, Bytes.EMPTY)));
         add(UNKNOWN, work(7, 1, 1));
+        add(UNKNOWN, work(7, 1, 2, 3));
+        add(UNKNOWN, work(8, 1, 1, 2)); // The budget is used up.
 
-        assertThat(takeAll(10)).containsExactly("6:KEEP_ALIVE", "7:1+1", "5:1+2", "5:3+1", "5:CLOSE");
+        assertThat(takeAll(10)).containsExactly("6:KEEP_ALIVE", "7:1+1", "7:2+2", "5:1+2", "5:3+1", "5:CLOSE", "8:1+2");
     }
 
     @Test
