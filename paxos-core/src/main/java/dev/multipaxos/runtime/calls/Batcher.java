@@ -407,7 +407,7 @@ public final class Batcher {
         return isHeldBack;
     }
 
-    /** {@return whether a slot needs a long time to be chosen even without queues} */
+    /** {@return whether a slot needs a long time to be chosen} */
     boolean isDistant() {
         return pacer.latencyNanos() >= DISTANT_NANOS;
     }

@@ -21,9 +21,17 @@ final class ByteWindow {
      */
     private static final long RISEN_LATENCY_NANOS_MAX = 500_000_000;
 
+    /**
+     * The latency rises only after this many deliveries in a row were slower although they entered an empty pipeline.
+     * Fewer may have waited for other traffic on the same link, such as votes for forwarded commands.
+     */
+    private static final int SLOWER_DELIVERIES = 4;
+
     private long bytesMax = INITIAL_BYTES;
     private long fastestNanos = Long.MAX_VALUE;
     private long latencyNanos;
+    private int slowerCount; // the number of those deliveries so far
+    private long slowerNanos; // the time of the fastest delivery since the first of them
 
     /**
      * Adjusts the limit after a delivery.
@@ -34,15 +42,24 @@ final class ByteWindow {
      */
     void onDelivered(long tookNanos, long bytes, boolean wasAlone) {
         long nanos = Math.max(1, tookNanos);
-        fastestNanos = Math.min(fastestNanos, nanos);
-        if (wasAlone || nanos < latencyNanos) {
-            latencyNanos = Math.min(nanos, Math.max(fastestNanos, RISEN_LATENCY_NANOS_MAX));
-        }
+        measure(nanos, wasAlone);
         long fitting = (long) ((double) bytes * targetNanos() / nanos);
         if (nanos <= targetNanos()) {
             bytesMax = Math.max(bytesMax, fitting);
         } else if (nanos > overdueNanos() && bytes > BYTES_MIN) {
             bytesMax = Math.max(BYTES_MIN, fitting);
+        }
+    }
+
+    private void measure(long nanos, boolean wasAlone) {
+        fastestNanos = Math.min(fastestNanos, nanos);
+        slowerNanos = slowerCount == 0 ? nanos : Math.min(slowerNanos, nanos);
+        if (latencyNanos == 0 || nanos <= latencyNanos) {
+            latencyNanos = nanos;
+            slowerCount = 0;
+        } else if (wasAlone && ++slowerCount == SLOWER_DELIVERIES) {
+            latencyNanos = Math.min(slowerNanos, Math.max(fastestNanos, RISEN_LATENCY_NANOS_MAX));
+            slowerCount = 0;
         }
     }
 
@@ -73,5 +90,6 @@ final class ByteWindow {
         bytesMax = INITIAL_BYTES;
         fastestNanos = Long.MAX_VALUE;
         latencyNanos = 0;
+        slowerCount = 0;
     }
 }

@@ -36,6 +36,8 @@ final class LogPacer {
      */
     private static final int WAIT_FACTOR_MAX = 16;
 
+    private static final int RECENT_SLOTS = 16;
+
     /** An overdue slot stops the proposals only if this many commands are pending. */
     private static final int OVERDUE_COMMANDS_MIN = 64;
 
@@ -56,6 +58,7 @@ final class LogPacer {
     private int commandsMax = INITIAL_COMMANDS;
     private double costNanos; // of one command
     private int history; // the number of commands that costNanos stands for
+    private long recentNanos; // follows the commit times: down at once, and up slowly
     private boolean wasApplySlower;
 
     void onProposed(long slot, int slotCommands, int slotBytes, long nowNanos) {
@@ -88,7 +91,10 @@ final class LogPacer {
         if (last.number() == progress.slot()) {
             long commitNanos = progress.chosenNanos() - last.proposedNanos();
             window.onDelivered(commitNanos, last.bytesAhead() + last.bytes(), wasAlone);
-            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - latencyNanos();
+            recentNanos = recentNanos == 0
+                    ? commitNanos
+                    : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
+            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latencyNanos();
         }
         int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
         if (applied > 0) {
@@ -124,9 +130,9 @@ final class LogPacer {
         return Math.max(1, commandsMax / SLOTS_MIN);
     }
 
-    /** {@return the time from proposing a slot until it is chosen, without queues; 0 while unknown} */
+    /** {@return a low estimate of the time that the recent slots have needed to be chosen; 0 while unknown} */
     long latencyNanos() {
-        return window.latencyNanos();
+        return recentNanos;
     }
 
     long lastProposedNanos() {
@@ -150,5 +156,6 @@ final class LogPacer {
         commands = 0;
         bytes = 0;
         window.reset();
+        recentNanos = 0;
     }
 }
