@@ -290,7 +290,8 @@ final class Samples {
             distances.put(id(), number());
         }
         return new ControlMessage.Fitness(
-                new ControlMessage.Fitness.Purpose(random.nextBoolean(), random.nextBoolean(), random.nextInt(9)),
+                new ControlMessage.Fitness.Purpose(
+                        random.nextBoolean(), random.nextBoolean(), random.nextBoolean(), random.nextInt(9)),
                 random.nextBoolean(),
                 new ControlMessage.Fitness.Apply(
                         number(), number(), number(), number(), number(), random.nextBoolean()),

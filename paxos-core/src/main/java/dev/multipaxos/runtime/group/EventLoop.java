@@ -266,7 +266,9 @@ public final class EventLoop {
     /** Submits the pending calls, and returns whether values were proposed. */
     public boolean submit() {
         long nowNanos = clock.nowNanos();
-        parts.proposals().submit(leadership, nowNanos);
+        if (leadership.isLeading() || !admissionControl.holdsForwards()) {
+            parts.proposals().submit(leadership, nowNanos);
+        }
         parts.forwarder().flush(leadership.leader(), nowNanos);
         parts.reads().ask(driver, mayAskMembers, nowNanos);
         if (admissionControl.holdsProposals(nowNanos)) {
@@ -298,7 +300,9 @@ public final class EventLoop {
         parts.snapshots().sweep();
         parts.flow().sweep(replica);
         parts.featureLevelUpgrade().scheduleCheck();
-        leadership.retry();
+        if (!admissionControl.holdsForwards()) {
+            leadership.retry();
+        }
         parts.divergenceDetector().sweep(nowNanos);
         parts.leaderCalls().retry(nowNanos);
         monitors.fitness().sweep(nowNanos);

@@ -91,6 +91,11 @@ public final class AdmissionControl {
                 || parts.environment().isPaused(nowNanos);
     }
 
+    /** {@return whether this node must not forward commands to the leader now} */
+    public boolean holdsForwards() {
+        return parts.fitness().holdsForwards();
+    }
+
     /** {@return whether the disk is too full for more commands} */
     public boolean isDiskFull() {
         return room.isShort();

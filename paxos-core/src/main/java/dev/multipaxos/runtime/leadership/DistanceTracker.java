@@ -81,9 +81,14 @@ final class DistanceTracker {
         }
     }
 
-    /** Records that the report that is sent now finds no proposals in the link's queue. */
-    void onDrained(long nowNanos) {
-        drainedSentNanos = nowNanos | 1;
+    /** {@return whether the peer has confirmed a report of the given time or later} */
+    boolean hasConfirmed(long sinceNanos) {
+        return echoedNanos - sinceNanos >= 0;
+    }
+
+    /** Ends a drain. If the peer has responded since it began, the report that is sent now finds the link empty. */
+    void onDrained(long begunNanos, long nowNanos) {
+        drainedSentNanos = hasConfirmed(begunNanos) ? nowNanos | 1 : 0;
         drainedNanos = UNKNOWN;
     }
 

@@ -106,6 +106,16 @@ public final class FitnessReports {
         return drain.isActive();
     }
 
+    /** {@return whether this member must forward no commands now, because the leader is measuring its links} */
+    public boolean holdsForwards() {
+        return machine.drain().holdsCommandsFor(processOf(replica.leader()));
+    }
+
+    /** Records the arrival of a forward that is large enough to have delayed reports on a slow link. */
+    void onLargeForward() {
+        machine.drain().onForward(clock.nowNanos());
+    }
+
     /** {@return how long the oldest slot that is chosen and not applied has waited} Any thread may call this. */
     public long lagNanos() {
         return gauge.lagNanos();
@@ -132,8 +142,9 @@ public final class FitnessReports {
             return;
         }
         machine.sample(nowNanos);
-        if (machine.drain().end(nowNanos)) {
-            request();
+        Purpose drain = machine.drain().advance(nowNanos);
+        if (drain != null) {
+            sendToAll(drain);
         } else if (nowNanos - periodNanos >= rules.periodNanos()) {
             periodNanos = nowNanos;
             Set<Integer> peers = peers();

@@ -40,6 +40,8 @@ public final class LeaderFitness {
     /** An appointment or an offer lapses unless it takes effect within this many windows. */
     private static final int PENDING_WINDOWS = 5;
 
+    private static final int LARGE_FORWARD_BYTES = 2 << 10;
+
     private record Comparison(Cause cause, int better) {}
 
     private final int self;
@@ -108,6 +110,13 @@ public final class LeaderFitness {
             if (nowNanos - offeredNanos < PENDING_WINDOWS * rules.windowNanos()) {
                 completeOffer(from, nowNanos);
             }
+        }
+    }
+
+    /** Records that another member has forwarded commands of this size. */
+    public void onForward(int bytes) {
+        if (bytes >= LARGE_FORWARD_BYTES) {
+            reports.onLargeForward();
         }
     }
 
@@ -197,7 +206,10 @@ public final class LeaderFitness {
             return;
         }
         List<Comparison> all = successors(nowNanos).stream()
-                .sorted(Comparator.comparingLong(Candidate::quorumNanos))
+                .sorted(Comparator.comparingInt(
+                                (Candidate other) -> parts.addresses().priority(other.member()))
+                        .reversed()
+                        .thenComparingLong(Candidate::quorumNanos))
                 .flatMap(other -> List.of(Cause.APPLY_SLOW, Cause.DISK_SLOW, Cause.LEADER_DISTANT).stream()
                         .filter(cause -> isBetter(other, own, cause))
                         .map(cause -> new Comparison(cause, other.member())))
@@ -266,12 +278,8 @@ public final class LeaderFitness {
         if (other == null || !isBetter(other, own, found.cause())) {
             comparison = null;
         } else if (reports.recent(found.better(), nowNanos) != null) {
-            List<Integer> better = successors(nowNanos).stream()
-                    .filter(one -> isBetter(one, own, found.cause()) && reports.recent(one.member(), nowNanos) != null)
-                    .map(Candidate::member)
-                    .toList();
-            reports.sendToAll(new Fitness.Purpose(false, false, transfers.count(nowNanos)));
-            transfer(SlowdownText.worse(reports, found.cause(), own, other), better);
+            reports.sendToAll(new Fitness.Purpose(false, false, false, transfers.count(nowNanos)));
+            transfer(SlowdownText.worse(reports, found.cause(), own, other), List.of(other.member()));
         } else if (nowNanos - requestedNanos >= rules.periodNanos()) {
             request(nowNanos);
         }

@@ -1,11 +1,21 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Measures distances while the links carry no proposals of this process. A leader's own proposals can fill its links,
- * which then look long, and would look just as long to its successor. So before a leader leaves because of distance,
- * its process holds back proposals until the earlier ones are chosen, and measures again. Owned by the event loop.
+ * Measures distances while the links carry no commands of this process's leaders. Commands can fill a leader's links,
+ * which then look long, and would look just as long to its successor. So before a leader leaves because of distance:
+ *
+ * <ol>
+ *   <li>Its process holds back proposals, and asks its peers to hold back the commands that they forward to it.
+ *   <li>It waits until the earlier proposals are chosen, and the peers' responses have followed their earlier commands.
+ *   <li>It measures the round trips, and resumes without waiting for the result.
+ * </ol>
+ *
+ * <p>Owned by the event loop.
  */
 final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
@@ -17,10 +27,13 @@ final class LinkDrain {
     private final FitnessRules rules;
     private final Map<Integer, DistanceTracker> links;
     private final TransferRateLimit drains;
+    private final Map<Integer, Long> heldUntilNanos = new TreeMap<>(); // The peers that are draining their links.
     private boolean isActive;
     private boolean hasResult;
     private long begunNanos;
-    private long endNanos;
+    private long roundTripNanos;
+    private long askedNanos; // When the peers were last asked to hold back their commands.
+    private long quietNanos; // The earliest time at which the links can be empty.
 
     LinkDrain(FitnessRules rules, Map<Integer, DistanceTracker> links) {
         this.rules = rules;
@@ -29,14 +42,16 @@ final class LinkDrain {
                 new TransferRateLimit(VALID_WINDOWS * rules.windowNanos(), 8 * VALID_WINDOWS * rules.windowNanos());
     }
 
-    /** Starts to drain the links for at least a round trip or a period, unless that was done recently. */
-    void begin(long roundTripNanos, long nowNanos) {
+    /** Starts to drain the links, unless that was done recently. Much more distant peers are not waited for. */
+    void begin(long quorumNanos, long nowNanos) {
         if (drains.allows(nowNanos)) {
             drains.count(nowNanos);
             isActive = true;
             hasResult = false;
+            roundTripNanos = quorumNanos;
             begunNanos = nowNanos;
-            endNanos = nowNanos + Math.min(roundTripNanos, rules.periodNanos());
+            quietNanos = nowNanos + rules.periodNanos() / 4;
+            askedNanos = nowNanos - rules.periodNanos();
         }
     }
 
@@ -46,21 +61,42 @@ final class LinkDrain {
 
     /** Prolongs the drain, because a group still has a proposal in flight. */
     void onInFlight(long nowNanos) {
-        endNanos = nowNanos + Math.max(endNanos - nowNanos, rules.periodNanos() / 4);
+        prolong(rules.periodNanos() / 4, nowNanos);
     }
 
-    /** Ends the drain if that is due. If the result is true, the caller must request reports before it proposes. */
-    boolean end(long nowNanos) {
-        if (!isActive) {
-            return false;
-        } else if (nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {
-            isActive = false;
-        } else if (nowNanos - endNanos >= 0) {
-            isActive = false;
-            hasResult = true;
-            links.values().forEach(link -> link.onDrained(nowNanos));
+    /**
+     * Prolongs the drain, because forwarded commands are still arriving. A peer's response may overtake long frames,
+     * and the next one of those may take as long as it delays the responses.
+     */
+    void onForward(long nowNanos) {
+        if (isActive) {
+            prolong(2 * roundTripNanos, nowNanos);
         }
-        return hasResult;
+    }
+
+    private void prolong(long forNanos, long nowNanos) {
+        quietNanos = nowNanos + Math.max(quietNanos - nowNanos, forNanos);
+    }
+
+    /** Advances the drain. Returns the report that the caller must send to all peers before it proposes, if any. */
+    @Nullable
+    Purpose advance(long nowNanos) {
+        heldUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
+        if (!isActive) {
+            return null;
+        }
+        hasResult = nowNanos - quietNanos >= 0
+                && links.values().stream()
+                        .allMatch(link -> link.hasConfirmed(begunNanos) || link.recentNanos() / 2 > roundTripNanos);
+        if (hasResult || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {
+            isActive = false;
+            links.values().forEach(link -> link.onDrained(begunNanos, nowNanos));
+            return Purpose.REQUEST;
+        } else if (nowNanos - askedNanos >= rules.periodNanos()) {
+            askedNanos = nowNanos;
+            return Purpose.DRAIN;
+        }
+        return null;
     }
 
     /** {@return the distance to a peer after the last drain, if that drain is recent} */
@@ -69,5 +105,20 @@ final class LinkDrain {
         return link != null && hasResult && nowNanos - begunNanos < VALID_WINDOWS * rules.windowNanos()
                 ? link.drainedNanos()
                 : DistanceTracker.UNKNOWN;
+    }
+
+    // ---- the drains of peers
+
+    void onReport(int peer, Purpose purpose, long nowNanos) {
+        if (purpose.drains()) {
+            heldUntilNanos.put(peer, nowNanos + 2 * rules.periodNanos());
+        } else if (purpose.wantsResponse()) {
+            heldUntilNanos.remove(peer);
+        }
+    }
+
+    /** {@return whether a peer has asked that no commands be forwarded to it} */
+    boolean holdsCommandsFor(int peer) {
+        return !heldUntilNanos.isEmpty() && heldUntilNanos.containsKey(peer);
     }
 }

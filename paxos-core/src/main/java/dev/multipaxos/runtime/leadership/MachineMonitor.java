@@ -86,6 +86,7 @@ final class MachineMonitor {
     void onReport(int peer, Fitness report, long nowNanos) {
         link(peer, nowNanos).onEcho(report.echo(), nowNanos);
         peers.put(peer, report.machine());
+        drain.onReport(peer, report.purpose(), nowNanos);
     }
 
     Fitness.Machine own() {

@@ -23,6 +23,7 @@ public final class HealthLog {
     private static final long CHECK_INTERVAL_NANOS = 1_000_000_000;
     private static final long GRACE_NANOS =
             10 * CHECK_INTERVAL_NANOS; // long enough for an election, a start or a snapshot
+    private static final long SLOWDOWN_GRACE_NANOS = 3 * CHECK_INTERVAL_NANOS;
     private static final long AGAIN_NANOS = 60 * CHECK_INTERVAL_NANOS;
     private static final long WARN_AGAIN_NANOS = 60 * AGAIN_NANOS;
 
@@ -115,7 +116,7 @@ public final class HealthLog {
         seenSinceNanos.keySet().removeIf(reason -> !now.has(reason));
         reported.retainAll(seenSinceNanos.keySet());
         boolean isDue = seenSinceNanos.entrySet().stream()
-                .filter(seen -> nowNanos - seen.getValue() >= GRACE_NANOS)
+                .filter(seen -> nowNanos - seen.getValue() >= graceNanos(seen.getKey()))
                 .anyMatch(seen -> !reported.contains(seen.getKey()) || nowNanos - reportedNanos >= CLUSTER_AGAIN_NANOS);
         if (isDue) {
             reported.addAll(seenSinceNanos.keySet());
@@ -130,6 +131,11 @@ public final class HealthLog {
             hasReported = false;
             LOG.info("{}: {} again", subject, wasOnlySlow ? "all members and links keep up" : healthyState);
         }
+    }
+
+    /** A slowdown has already lasted for some seconds when health reports it, and rejections are worth a line early. */
+    private static long graceNanos(NodeHealth.Reason reason) {
+        return SLOWDOWNS.contains(reason) ? SLOWDOWN_GRACE_NANOS : GRACE_NANOS;
     }
 
     private static boolean isClusterWarning(NodeHealth.Reason reason) {

@@ -21,6 +21,7 @@ final class FitnessFields {
         PeerProto.Fitness.Builder proto = PeerProto.Fitness.newBuilder()
                 .setWantsResponse(report.purpose().wantsResponse())
                 .setAppoints(report.purpose().appoints())
+                .setDrains(report.purpose().drains())
                 .setTransfers(report.purpose().transfers())
                 .setMayLead(report.mayLead())
                 .setExecutedUpTo(report.apply().executedUpTo())
@@ -43,7 +44,7 @@ final class FitnessFields {
     static Fitness read(CodedInputStream in) throws IOException {
         PeerProto.Fitness proto = HeaderFields.readMessage(in, FITNESS);
         return new Fitness(
-                new Fitness.Purpose(proto.getWantsResponse(), proto.getAppoints(), (int)
+                new Fitness.Purpose(proto.getWantsResponse(), proto.getAppoints(), proto.getDrains(), (int)
                         HeaderFields.notNegative("the number of transfers", proto.getTransfers())),
                 proto.getMayLead(),
                 new Fitness.Apply(
