@@ -39,13 +39,14 @@ case "${1:-}" in
         cp $out/*.txt published/
         sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
         exec ./run.sh report ;;
-    links) shift # measures on emulated links; without arguments, it measures everything and publishes the results
+    links) shift # measures on emulated links; a run of all parts and systems publishes its results
         mkdir -p target
         cc -O2 -o target/delay-line core/src/main/c/delay-line.c
         cc -O2 -shared -fPIC -o target/hung-disk.so core/src/main/c/hung-disk.c
         systems='tcp paxos etcd jraft paxos:tls=true paxos:groups=100 paxos:sql=true paxos:ranges=true'
+        publish=true
         for argument; do
-            case "$argument" in --*) ;; *) systems= ;; esac
+            case "$argument" in --parts=*) publish=false ;; --*) ;; *) systems= publish=false ;; esac
         done
         rm -f target/links.txt
         {
@@ -55,7 +56,7 @@ case "${1:-}" in
                 "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
         } > target/links-run.txt
         ./run.sh --what=links --results=target/links.txt --rounds=1 "$@" $systems
-        [ $# = 0 ] || exit 0
+        $publish || exit 0
         cp target/links.txt target/links-run.txt published/
         exec ./run.sh report ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile

@@ -75,7 +75,9 @@ final class LinkLoad {
             double now = secondsSince(began);
             double failed = number(poll, "errors") - errors;
             errors += failed;
-            boolean isServed = number(poll, "n") > failed && number(poll, "p50us") <= SERVED_MICROS_MAX;
+            // Late failures belong to writes from before the interval, which time out although new writes succeed.
+            double refused = poll.containsKey("failurems") && number(poll, "failurems") < 1_000 ? failed : 0;
+            boolean isServed = number(poll, "n") > refused && number(poll, "p50us") <= SERVED_MICROS_MAX;
             if (now - lastServed > GAP_SECONDS_MAX) {
                 servedSince = now;
             }

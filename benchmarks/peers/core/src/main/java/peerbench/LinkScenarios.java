@@ -139,7 +139,7 @@ final class LinkScenarios {
         int leader = leader();
         int follower = next(leader);
         network.isolate(follower);
-        load.fill(commands, 512, BULK_BYTES);
+        load.fill(commands, 100, BULK_BYTES);
         long target = cluster.executed(leader);
         network.abortConnections(follower, leader);
         network.abortConnections(follower, next(follower));

@@ -71,8 +71,13 @@ final class LinksTable {
     }
 
     private void addVariants() {
-        lines.addAll(
-                header("`paxos` at 80 ms", "share of the link", "bytes per byte", "elections", "p50 in round trips"));
+        lines.addAll(header(
+                "`paxos` at 80 ms",
+                "share of the link",
+                "bytes per byte",
+                "elections",
+                "busy cores",
+                "p50 in round trips"));
         addVariant("one log", "paxos");
         addVariant("with TLS", "paxos:tls=true");
         addVariant("100 groups", "paxos:groups=100");
@@ -86,6 +91,7 @@ final class LinksTable {
                 cell(variant, "%.2f", "share", "share80"),
                 cell(variant, "%.2f", "amplification", "share80"),
                 cell(variant, "%.0f", "elections", "share80"),
+                cell(variant, "%.1f", "machinecpu", "share80"),
                 cell(variant, "%.2f", "roundtrips", "latency80")));
     }
 
