@@ -64,7 +64,7 @@ public final class CommandCalls {
     private boolean hasResults;
     private long resultsNanos;
 
-    /** Whether the leader has reported an overload since the last check for timeouts. */
+    /** Whether a command was refused for overload, or has expired unsent, since the last check for timeouts. */
     private boolean wasOverloaded;
 
     // While the queue of waiting commands stands, the position of its last command at a recent time, and that time.
@@ -229,8 +229,9 @@ public final class CommandCalls {
                     fail(
                             call,
                             new PaxosException.Overloaded(
-                                    "the leader is overloaded (Limits.pendingCalls, Limits.memoryBytes);"
-                                            + " the command was not executed, try again later"));
+                                    "the leader is overloaded: more commands arrive than the cluster can serve before"
+                                            + " their deadlines, or too many are pending (Limits.pendingCalls,"
+                                            + " Limits.memoryBytes); the command was not executed, try again later"));
                 } else {
                     // This submission was refused, but an earlier submission of the command may still be executed. The
                     // call therefore must not fail as "not executed", and is sent again.
@@ -501,6 +502,13 @@ public final class CommandCalls {
         long halfNanos = (call.deadlineNanos - sentNanos) / 2;
         return ConnectionActivity.waitedNanos(activity, sinceNanos, now)
                 > Math.min(longestNanos, Math.max(backoffNanos, halfNanos));
+    }
+
+    /** Like {@link #removeIf}, for a predicate that ends the calls whose deadline has passed. */
+    void expire(Predicate<ClientCall<?>> expires) {
+        int before = waiting.size();
+        removeIf(expires);
+        wasOverloaded |= waiting.size() < before;
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */

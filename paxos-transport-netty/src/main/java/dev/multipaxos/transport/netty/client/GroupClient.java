@@ -250,7 +250,7 @@ public final class GroupClient {
     /** Fails the calls whose deadline has passed. */
     void expire(long now) {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
-        commands.removeIf(expires);
+        commands.expire(expires);
         queries.removeIf(expires);
         nearestReads.removeIf(call -> expire(call, now, locator.nearest()));
         if (membershipCalls != null) {
