@@ -113,13 +113,14 @@ public interface Transport extends AutoCloseable {
         void onPeerDisconnected(int node);
 
         /**
-         * Reports that frames to a reachable node may have been lost, because an additional connection to that node
-         * has failed. The node then sends them again without first probing the link. A transport need not make this
-         * call, and a wrong report is safe.
+         * Reports that frames to a reachable node may have been lost, because one of the connections to that node has
+         * failed. The node then sends them again without first probing the link. A transport need not make this call,
+         * and a wrong report is safe.
          *
          * @param node the id of the node
+         * @param wasSilent whether the connection stopped carrying data without being closed; health then reports it
          */
-        default void onFramesLost(int node) {}
+        default void onFramesLost(int node, boolean wasSilent) {}
 
         /**
          * Reports that the process of a node appears to have ended: its connection was closed, and its address rejected

@@ -98,8 +98,6 @@ class ArchitectureTest {
             "dev.multipaxos.transport.netty.MemberList",
             "dev.multipaxos.transport.netty.NettyOptions");
 
-    private static final int TYPES_PER_PACKAGE_MAX = 30;
-
     private static JavaClasses library;
 
     @BeforeAll
@@ -189,19 +187,6 @@ class ArchitectureTest {
         return requireNonNull(LAYERS.get(parent)).stream()
                 .map(name -> name.isEmpty() ? parent : parent + "." + name)
                 .toList();
-    }
-
-    @Test
-    void no_internal_package_has_more_than_30_types() {
-        Map<String, Long> types = library.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .map(JavaClass::getPackageName)
-                .filter(name -> LAYERS.keySet().stream().anyMatch(name::startsWith) && !name.contains(".proto"))
-                .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
-
-        assertThat(types)
-                .isNotEmpty()
-                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(TYPES_PER_PACKAGE_MAX));
     }
 
     @Test

@@ -32,6 +32,7 @@ import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.FastFailover;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -57,6 +58,7 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
@@ -82,6 +84,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
             FastFailover failover,
+            @Nullable SlowdownDetector slowdowns,
             NodeListener listener) {}
 
     private static final Logger LOG = NodeLog.of(EventDispatcher.class);
@@ -267,8 +270,12 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     }
 
     @Override
-    public void onFramesLost(int node) {
+    public void onFramesLost(int node, boolean wasSilent) {
         parts.outbox().links().onFramesLost(node);
+        SlowdownDetector slowdowns = parts.slowdowns();
+        if (wasSilent && slowdowns != null) {
+            slowdowns.onSilentConnection(node);
+        }
     }
 
     @Override

@@ -449,6 +449,7 @@ public final class GroupAssembly {
                         transfers,
                         divergenceDetector,
                         new FastFailover(driver, addresses, gate::connected, admissionControl.disks(), fitnessReports),
+                        slowdowns,
                         listener),
                 leadership,
                 admissionControl,

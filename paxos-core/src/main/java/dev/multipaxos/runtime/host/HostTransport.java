@@ -229,8 +229,8 @@ final class HostTransport implements Transport {
         }
 
         @Override
-        public void onFramesLost(int host) {
-            catalog.onFramesLost(host);
+        public void onFramesLost(int host, boolean wasSilent) {
+            catalog.onFramesLost(host, wasSilent);
         }
 
         @Override

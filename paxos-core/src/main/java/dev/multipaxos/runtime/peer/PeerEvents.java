@@ -32,7 +32,7 @@ public interface PeerEvents {
     void onReachable(PeerGate.Reachable peer);
 
     /** Frames to a member were lost with a connection, although the member is still reachable. */
-    void onFramesLost(int node);
+    void onFramesLost(int node, boolean wasSilent);
 
     /** A member's process appears to have ended. */
     void onPeerExited(int node);

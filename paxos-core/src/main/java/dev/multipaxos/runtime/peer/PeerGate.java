@@ -179,8 +179,8 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     @Override
-    public void onFramesLost(int node) {
-        mailbox.add(loop -> loop.onFramesLost(node));
+    public void onFramesLost(int node, boolean wasSilent) {
+        mailbox.add(loop -> loop.onFramesLost(node, wasSilent));
     }
 
     @Override

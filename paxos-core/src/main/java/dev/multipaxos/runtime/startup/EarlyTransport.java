@@ -214,8 +214,8 @@ public final class EarlyTransport implements Transport {
         }
 
         @Override
-        public void onFramesLost(int node) {
-            receiver().onFramesLost(node);
+        public void onFramesLost(int node, boolean wasSilent) {
+            receiver().onFramesLost(node, wasSilent);
         }
 
         @Override

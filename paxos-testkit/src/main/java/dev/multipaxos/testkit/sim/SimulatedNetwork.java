@@ -206,12 +206,12 @@ final class SimulatedNetwork {
                     () -> checkSilence(sender, to, lane, link.isStuck(lane) ? silentChecks + 1 : 0));
             return;
         }
+        sender.transport().receiver().onFramesLost(to, true);
         if (lane == SimulatedLink.Lane.SHORT) {
             sender.transport().unlinked(to);
             connectLater(sender.transport(), to);
         } else {
             link.reconnect(lane);
-            sender.transport().receiver().onFramesLost(to);
         }
         sender.mailArrived();
     }

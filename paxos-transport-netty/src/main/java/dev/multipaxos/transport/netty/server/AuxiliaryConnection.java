@@ -51,7 +51,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
             BooleanSupplier nodeIsWanted,
             IntSupplier peerActivity) {
         // A snapshot transfer detects its own losses, and they are no reason to send other frames again.
-        this.framesLost = hello == Frame.LONG_HELLO ? () -> shared.receiver().onFramesLost(node) : () -> {};
+        this.framesLost = hello == Frame.LONG_HELLO ? () -> shared.receiver().onFramesLost(node, false) : () -> {};
         this.hello = hello;
         this.nodeIsWanted = nodeIsWanted;
         loops = shared.loops();

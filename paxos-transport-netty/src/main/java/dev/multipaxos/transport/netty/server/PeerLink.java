@@ -432,6 +432,7 @@ public final class PeerLink {
                             node,
                             to);
                     closeNow(open);
+                    shared.receiver().onFramesLost(node, true);
                 }
                 case WAIT -> {}
             }
@@ -470,7 +471,9 @@ public final class PeerLink {
             if (!wasAdmitted) {
                 // A proxy in front of a dead process accepts the connection and then closes it without a response.
                 attemptFailed(!refused);
-                use.notConnected(!withoutTls);
+                if (!withoutTls) { // Otherwise the next attempt uses plaintext, and is expected to succeed.
+                    use.notConnected(true);
+                }
             } else {
                 wasJustLost = to.equals(address);
                 if (!closed && use.isWanted()) {

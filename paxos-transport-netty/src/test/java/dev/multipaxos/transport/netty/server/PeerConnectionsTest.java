@@ -41,6 +41,7 @@ class PeerConnectionsTest implements Transport.Receiver {
     private int activity;
     private int handshakes;
     private int losses;
+    private int silences;
 
     private final Peer peer = new Peer(
             new PeerLink.Shared(NettyOptions.defaults(), network.loops, new Resolver("unused"), this, null),
@@ -131,7 +132,7 @@ class PeerConnectionsTest implements Transport.Receiver {
         loop.runUntil(() -> handshakes > before, ofMillis(1_100));
 
         assertThat(silent.isOpen()).isFalse();
-        assertThat(losses).as("a lost ordinary connection is reported as such").isEqualTo(length == LONG ? 1 : 0);
+        assertThat(silences).isOne();
     }
 
     @Test
@@ -167,8 +168,9 @@ class PeerConnectionsTest implements Transport.Receiver {
     }
 
     @Override
-    public void onFramesLost(int node) {
+    public void onFramesLost(int node, boolean wasSilent) {
         losses++;
+        silences += wasSilent ? 1 : 0;
     }
 
     @Override
