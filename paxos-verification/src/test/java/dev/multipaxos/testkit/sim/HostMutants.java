@@ -208,7 +208,7 @@ final class HostMutants {
                                         + " are often late",
                                 "patienceTicks + timeoutGrowth / REMEMBERED",
                                 "patienceTicks")
-                        .foundBy(REST + "a_host_that_often_stalls_gets_a_longer_timeout"),
+                        .foundBy(REST + "a_host_with_frequent_outages_gets_a_longer_timeout"),
                 Mutant.runtime(
                                 "host/TickScheduler",
                                 "NO_ALARM",

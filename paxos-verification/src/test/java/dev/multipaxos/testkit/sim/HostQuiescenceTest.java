@@ -206,6 +206,22 @@ class HostQuiescenceTest {
         assertThat(world.host(1).runtime().status().inTouch()).contains(3);
     }
 
+    /** Unlike a stall, an outage does not lengthen the measured round trip, which also extends the timeout. */
+    @Test
+    void a_host_with_frequent_outages_gets_a_longer_timeout() {
+        world.bootstrap(3);
+        for (int i = 0; i < 4; i++) {
+            world.pass(world.elections(1));
+            world.network.isolate(3);
+            world.pass(world.elections(2));
+            world.network.rejoin(3);
+        }
+        world.pass(world.elections(1));
+        world.network.isolate(3);
+        world.pass(Duration.ofMillis(350));
+        assertThat(world.host(1).runtime().status().inTouch()).contains(3);
+    }
+
     @Test
     void a_host_with_a_full_disk_gives_up_the_leadership_of_its_quiescent_groups() {
         world.bootstrap(3);
