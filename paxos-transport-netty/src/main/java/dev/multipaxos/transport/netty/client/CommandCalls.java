@@ -55,14 +55,18 @@ public final class CommandCalls {
     /** If the last refusal was due to a full disk, a description of that disk; otherwise empty. */
     private String diskFull = "";
 
-    // The frame and the number of the last command that was executed after it had been sent once. The leader keeps the
-    // order of a session's commands, so any command that was sent before this one and has no result was dropped.
-    private long executedFrame;
+    /**
+     * The highest number of a command that was executed. The leader keeps the order of a session's commands, so it has
+     * dropped any earlier command that has no result.
+     */
     private long executedSequence;
 
     // Whether results have arrived since the last check for timeouts, and the time of the last check that saw any.
     private boolean hasResults;
     private long resultsNanos;
+
+    /** The number of checks that have found dropped commands since the last result. */
+    private int quietResends;
 
     /** Whether a command was refused for overload, or has expired unsent, since the last check for timeouts. */
     private boolean wasOverloaded;
@@ -214,10 +218,7 @@ public final class CommandCalls {
         boolean onlyTry = call.submissions() <= 1;
         switch (result.status()) {
             case OK -> {
-                if (call.tries() == 1) {
-                    executedFrame = call.frame();
-                    executedSequence = call.sequence();
-                }
+                executedSequence = Math.max(executedSequence, call.sequence());
                 link.progress();
                 endRenewal();
                 session.remove(call);
@@ -354,6 +355,7 @@ public final class CommandCalls {
             return;
         }
         long ended = session.id();
+        executedSequence = 0;
         LOG.info("session {} has expired; the next command will open a new one", ended);
         List<ClientCall<?>> neverTaken = new ArrayList<>();
         session.lost(call -> {
@@ -452,16 +454,19 @@ public final class CommandCalls {
         if (hasResults) {
             hasResults = false;
             resultsNanos = now;
+            quietResends = 0;
         }
         if (openingInFlight && session.isSilent(now, 2 * retryNanos + ConnectionActivity.distanceNanos(activity))) {
             openingInFlight = false;
         }
+        boolean wasResending = resend;
         session.forEach(call -> {
             if (call.isInFlight() && isDropped(call, activity, now, retryNanos)) {
                 call.lost();
                 resend = true;
             }
         });
+        quietResends += resend && !wasResending ? 1 : 0;
         shedWaiting(now);
     }
 
@@ -495,13 +500,13 @@ public final class CommandCalls {
         long longestNanos = LeaderSilence.RETRY_FACTOR_MAX * retryNanos;
         long backoffNanos = Backoff.delay(retryNanos, longestNanos, call.submissions() - 1);
         long sentNanos = call.sentNanos();
-        if (call.frame() < executedFrame || (call.frame() == executedFrame && call.sequence() < executedSequence)) {
-            return now - sentNanos > backoffNanos;
-        }
         long sinceNanos = resultsNanos - sentNanos > 0 ? resultsNanos : sentNanos;
-        long halfNanos = (call.deadlineNanos - sentNanos) / 2;
-        return ConnectionActivity.waitedNanos(activity, sinceNanos, now)
-                > Math.min(longestNanos, Math.max(backoffNanos, halfNanos));
+        long quietNanos = ConnectionActivity.waitedNanos(activity, sinceNanos, now);
+        if (call.sequence() < executedSequence) {
+            // When the results stop, no queue is left that could explain why a copy has no result.
+            return now - sentNanos > backoffNanos || quietNanos > Backoff.delay(retryNanos, longestNanos, quietResends);
+        }
+        return quietNanos > Math.min(longestNanos, Math.max(backoffNanos, (call.deadlineNanos - sentNanos) / 2));
     }
 
     /** Like {@link #removeIf}, for a predicate that ends the calls whose deadline has passed. */
