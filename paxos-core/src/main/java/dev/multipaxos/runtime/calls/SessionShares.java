@@ -23,7 +23,6 @@ final class SessionShares {
         long floor;
         long lastArrivalNanos;
         boolean hasGap; // whether a command after highestAdmitted was refused
-
     }
 
     private final Map<Long, Share> shares = new HashMap<>();
