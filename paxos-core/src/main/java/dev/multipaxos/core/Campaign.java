@@ -73,7 +73,7 @@ final class Campaign {
                 // phase 1 before checking the election timer, because a new pre-vote would restart that delay.
                 prepareIfPreVoted(effects);
                 if (election.phase() == Election.Phase.PRE_VOTING) {
-                    if (election.isDue()) {
+                    if (election.isDue() && !election.supportsOther()) {
                         preVote(effects);
                     } else if (election.takeHeartbeat()) {
                         askForPreVotes(effects);

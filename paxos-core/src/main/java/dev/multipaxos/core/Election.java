@@ -345,7 +345,9 @@ final class Election {
                 && !barred
                 && promised.isBelow(message.ballot())
                 && (supportTicks == 0 || candidate == asker || givesWay);
-        if (grants && candidate != asker) {
+        // A node that lags, or that is no voter, will not start phase 1 soon.
+        boolean canWin = message.chosenUpTo() >= chosenUpTo && (voterSet().seats() & members.bit(asker)) != 0;
+        if (grants && canWin && candidate != asker) {
             support(asker);
         }
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
@@ -390,6 +392,14 @@ final class Election {
     void forget(int seat) {
         granted &= ~(1L << seat);
         heard &= ~(1L << seat);
+    }
+
+    /** Shortens the running timers to the current T, which has changed with the response time. */
+    void onResponseTime() {
+        leaderTimeoutTicks = Math.min(leaderTimeoutTicks, electionTicks());
+        countdown = Math.min(countdown, phase == Phase.LEADING ? electionTicks() : timeout());
+        fetching = Math.min(fetching, linkTicks());
+        supportTicks = Math.min(supportTicks, linkTicks());
     }
 
     void onTick() {

@@ -284,6 +284,7 @@ public final class Replica {
             defers = defer.defers();
         } else if (input instanceof Input.ResponseTime time) {
             members.setResponseTicks(time.ticks());
+            election.onResponseTime();
         } else if (input instanceof Input.PromisePending pending) {
             campaign.onPromisePending(pending.node());
         } else if (input instanceof Input.CatchUpPending pending) {

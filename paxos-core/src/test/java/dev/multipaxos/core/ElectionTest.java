@@ -32,6 +32,32 @@ class ElectionTest {
         }
     }
 
+    private boolean grants(int candidate, long candidateUpTo, long ownUpTo) {
+        Message.PreVote request = new Message.PreVote(new Ballot(1, candidate), candidateUpTo);
+        return election.answer(request, Ballot.ZERO, ownUpTo, false).granted();
+    }
+
+    @Test
+    void a_node_supports_one_candidate_for_less_than_the_election_timeout() {
+        assertThat(grants(2, 0, 0)).isTrue();
+        assertThat(grants(3, 0, 0)).isFalse();
+
+        for (int tick = 1; tick < T; tick++) {
+            election.onTick();
+            assertThat(grants(2, 0, 0)).isTrue();
+        }
+
+        assertThat(grants(3, 0, 0)).isTrue();
+    }
+
+    @Test
+    void a_candidate_that_lags_or_is_no_voter_does_not_delay_the_others() {
+        assertThat(grants(2, 4, 5)).isTrue();
+        assertThat(grants(9, 5, 5)).isTrue();
+
+        assertThat(grants(3, 5, 5)).isTrue();
+    }
+
     @Test
     void one_leader_failure_and_one_contested_election_do_not_increase_the_election_timeout() {
         assertThat(ticksUntilCampaign(new Ballot(1, 2))).isEqualTo(T);

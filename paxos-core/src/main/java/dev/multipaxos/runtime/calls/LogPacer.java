@@ -106,7 +106,7 @@ final class LogPacer {
 
     private void limitCommands(long spentNanos, int applied) {
         // A cost above the target would not lower the limit further, and one long pause would be remembered too long.
-        double countedNanos = Math.min(spentNanos, (double) applied * window.targetNanos());
+        double countedNanos = Math.min((double) spentNanos, (double) applied * window.targetNanos());
         costNanos = (costNanos * history + countedNanos) / (history + applied);
         history = Math.min(HISTORY_COMMANDS, history + applied);
         double fitting =

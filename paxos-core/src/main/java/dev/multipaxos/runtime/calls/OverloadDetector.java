@@ -109,7 +109,7 @@ final class OverloadDetector {
 
     /** {@return how many commands may wait during an overload} */
     int queueCommandsMax() {
-        return (int) Math.max(PERIOD_COMMANDS, Math.min(Integer.MAX_VALUE / 2, rate * queueNanos));
+        return (int) Math.max(PERIOD_COMMANDS, Math.min(Integer.MAX_VALUE / 2.0, rate * queueNanos));
     }
 
     long perSecond() {

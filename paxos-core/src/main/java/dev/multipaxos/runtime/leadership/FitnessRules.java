@@ -76,24 +76,24 @@ record FitnessRules(long periodNanos) {
                 || isFarther(one.quorumNanos(), 0);
     }
 
-    static boolean appliesSlower(Candidate one, Candidate other) {
+    static boolean appliesSlower(Candidate one, Candidate reference) {
         return one.apply().isHeavy()
-                && other.apply().commandNanos() > 0
-                && one.apply().commandNanos() / SLOWER >= other.apply().commandNanos();
+                && reference.apply().commandNanos() > 0
+                && one.apply().commandNanos() / SLOWER >= reference.apply().commandNanos();
     }
 
-    static boolean writesSlower(Candidate one, Candidate other) {
+    static boolean writesSlower(Candidate one, Candidate reference) {
         long own = one.machine().diskDelayNanos();
-        long others = other.machine().diskDelayNanos();
+        long others = reference.machine().diskDelayNanos();
         return own / SLOWER >= others && own - others >= NEGLIGIBLE_NANOS;
     }
 
-    static boolean isSlower(Candidate one, Candidate other) {
-        return appliesSlower(one, other) || writesSlower(one, other);
+    static boolean isSlower(Candidate one, Candidate reference) {
+        return appliesSlower(one, reference) || writesSlower(one, reference);
     }
 
-    static boolean isFarther(Candidate one, Candidate other) {
-        return isFarther(one.quorumNanos(), other.quorumNanos());
+    static boolean isFarther(Candidate one, Candidate reference) {
+        return isFarther(one.quorumNanos(), reference.quorumNanos());
     }
 
     /** {@return whether the first distance is clearly longer: by half, and by an amount that matters} */

@@ -136,6 +136,17 @@ class PeerLinksTest {
     }
 
     @Test
+    void a_stall_is_forgotten_after_three_samples() {
+        RoundTripEstimate estimate = new RoundTripEstimate();
+        List.of(80, 80, 80, 80, 2_000, 1_750, 1_500, 80, 80).forEach(estimate::add);
+        assertThat(estimate.timeoutNanos()).isGreaterThan(1_500);
+
+        estimate.add(80);
+
+        assertThat(estimate.timeoutNanos()).isBetween(80L, 240L);
+    }
+
+    @Test
     void the_election_timeout_grows_with_the_response_time_but_never_shrinks() {
         assertThat(Parameters.electionTimeout(ELECTION, HEARTBEAT, 0)).isEqualTo(ELECTION);
         assertThat(Parameters.electionTimeout(ELECTION, HEARTBEAT, 10)).isEqualTo(ELECTION);

@@ -80,6 +80,7 @@ final class LeakCheckExclusions {
             runtime.peer.FollowerFlow answerBytes
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
+            runtime.peer.RoundTripEstimate next
             runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.

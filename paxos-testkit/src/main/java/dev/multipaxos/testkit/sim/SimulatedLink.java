@@ -50,6 +50,8 @@ final class SimulatedLink {
     }
 
     private final SimulatedCluster<?> simulation;
+    private static final List<Lane> LANES = List.of(Lane.values());
+
     private final List<Connection> connections = new ArrayList<>(); // by lane
     private long bytesPerSecond = UNLIMITED;
     private long delayMicros;
@@ -62,7 +64,7 @@ final class SimulatedLink {
 
     SimulatedLink(SimulatedCluster<?> simulation) {
         this.simulation = simulation;
-        while (connections.size() < Lane.values().length) {
+        while (connections.size() < LANES.size()) {
             connections.add(new Connection());
         }
     }
@@ -98,7 +100,7 @@ final class SimulatedLink {
 
     /** Replaces one connection. Its frames that have not entered the link are lost. */
     void reconnect(Lane lane) {
-        connections.set(lane.ordinal(), new Connection());
+        connections.set(LANES.indexOf(lane), new Connection());
     }
 
     /** Replaces all connections. The frames that have not entered the link are lost. */
@@ -135,7 +137,7 @@ final class SimulatedLink {
     }
 
     private Connection connection(Lane lane) {
-        return connections.get(lane.ordinal());
+        return connections.get(LANES.indexOf(lane));
     }
 
     /** Moves bytes from the connections into the link's queue, until the queue is full or nothing waits. */

@@ -14,7 +14,7 @@ class FaultEfficiencyTest {
 
     /** Proposes commands at a follower, and passes the leader to {@code fault} at the start of each of ten seconds. */
     private static void check(EfficiencyTrial trial, ResourceCluster cluster, int pauseMillisMax, IntConsumer fault) {
-        cluster.roundTrip(trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 30) * MILLI + 200);
+        cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 30) + 200);
         cluster.start();
         int leader = cluster.leader();
         int follower = cluster.others(leader).get(0);

@@ -225,7 +225,7 @@ class LinkEfficiencyTest {
     @Test
     void a_new_cluster_elects_one_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
-            cluster.roundTrip(trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 30, 300) * MILLI + 200);
+            cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 30, 300) + 200);
             for (ResourceProcess process : cluster.nodes()) {
                 process.fsyncMicros = trial.draw("fsyncMillis" + process.id(), 1, 20) * MILLI;
                 process.start();

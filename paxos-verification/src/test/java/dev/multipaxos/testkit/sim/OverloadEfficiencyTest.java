@@ -18,7 +18,7 @@ class OverloadEfficiencyTest {
 
     /** Starts a cluster with a costly {@code apply}, and returns its capacity in commands per second. */
     private static double start(EfficiencyTrial trial, ResourceCluster cluster) {
-        cluster.roundTrip(trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 80) * MILLI + 200);
+        cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 80) + 200);
         cluster.start();
         long cost = trial.draw("applyMicros", 4_000, 10_000);
         cluster.applyCost(cost);

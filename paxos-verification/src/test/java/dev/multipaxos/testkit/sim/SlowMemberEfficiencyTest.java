@@ -17,7 +17,7 @@ class SlowMemberEfficiencyTest {
 
     /** Starts a cluster on a local network or in nearby data centers. */
     private static void start(EfficiencyTrial trial, ResourceCluster cluster) {
-        cluster.roundTrip(trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 80) * MILLI + 200);
+        cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 80) + 200);
         cluster.start();
     }
 

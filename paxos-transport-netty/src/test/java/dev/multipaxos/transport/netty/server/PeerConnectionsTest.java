@@ -60,7 +60,7 @@ class PeerConnectionsTest implements Transport.Receiver {
     private void connect() {
         network.listeners.put(PEER, socket -> frame -> {
             if (frame.kind() == Frame.DATA) {
-                arrived.add((socket == sockets.get(Frame.HELLO) ? "ordinary " : "long ")
+                arrived.add((socket.equals(sockets.get(Frame.HELLO)) ? "ordinary " : "long ")
                         + frame.body().length());
             } else if (frame.kind() == Frame.LONG_HELLO && !admitsLongFrames) {
                 socket.reset();
