@@ -143,7 +143,17 @@ class LeasedReadsTest {
             mailbox,
             new Meters(1, TimeSource.SYSTEM));
     private final PendingReads reads = new PendingReads(
-            new Outbox(unused(Transport.class), IDENTITY, journal(), node -> false, new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM))), apply, clock, 1_000, 1_000, 1);
+            new Outbox(
+                    unused(Transport.class),
+                    IDENTITY,
+                    journal(),
+                    node -> false,
+                    new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM))),
+            apply,
+            clock,
+            1_000,
+            1_000,
+            1);
     private final Ports ports = new Ports();
     private final Driver driver = new Driver(
             new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT.withLease(100, 90), Durable.EMPTY),

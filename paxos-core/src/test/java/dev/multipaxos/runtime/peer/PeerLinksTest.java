@@ -93,7 +93,9 @@ class PeerLinksTest {
         link.onResponse(new Probe(unanswered.get(unanswered.size() - 1).sentNanos(), false, true, 0), now);
 
         assertThat(released).containsExactly("slot 1");
-        assertThat(sent.isInTransit(1, now)).as("the probe preceded the proposal").isTrue();
+        assertThat(sent.isInTransit(1, now))
+                .as("the probe preceded the proposal")
+                .isTrue();
     }
 
     @Test

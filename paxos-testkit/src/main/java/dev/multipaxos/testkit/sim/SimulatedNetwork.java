@@ -312,7 +312,10 @@ final class SimulatedNetwork {
         }
         int most = simulation.isCalm() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
         simulation.at(
-                simulation.now() + 1 + random.nextInt(most) + handshakeMicros(connector.node().id(), peer),
+                simulation.now()
+                        + 1
+                        + random.nextInt(most)
+                        + handshakeMicros(connector.node().id(), peer),
                 Event.Kind.DIAL,
                 connector.node(),
                 connector.node().life(),
@@ -472,9 +475,7 @@ final class SimulatedNetwork {
         // Only protocol messages are duplicated. A command that is forwarded to the leader must arrive at most once. A
         // node relies on this when it reports that a command was definitely not applied.
         if (flight.parcel.message() != null && happens(Fault.DUPLICATION)) {
-            carry(
-                    flight.duplicate(),
-                    due + latency.frameMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
+            carry(flight.duplicate(), due + latency.frameMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
         }
     }
 

@@ -15,6 +15,7 @@ record Calls(List<Calls.Call> all) {
         final long sentAt;
         long endedAt = -1; // negative while the call is pending
         long position; // the command's position among its group's commands; 0 until a member has applied it
+
         @Nullable
         Throwable failure;
 

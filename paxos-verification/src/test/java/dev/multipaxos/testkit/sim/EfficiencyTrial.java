@@ -51,8 +51,7 @@ final class EfficiencyTrial {
         for (long seed = first; seed < first + Long.getLong("efficiency.seeds", 1); seed++) {
             for (String on : kinds) {
                 EfficiencyTrial trial = new EfficiencyTrial(seed);
-                ResourceCluster cluster =
-                        new ResourceCluster(seed, trial.draw("members", 3, 3), on.equals("hosts"));
+                ResourceCluster cluster = new ResourceCluster(seed, trial.draw("members", 3, 3), on.equals("hosts"));
                 try {
                     if (PRINT.equals("seconds")) {
                         printEachSecond(cluster);
@@ -102,7 +101,10 @@ final class EfficiencyTrial {
 
     private static String problems(ResourceProcess process) {
         return process.isUp()
-                ? process.health().problems().stream().map(each -> each.reason()).toList().toString()
+                ? process.health().problems().stream()
+                        .map(each -> each.reason())
+                        .toList()
+                        .toString()
                 : "down";
     }
 

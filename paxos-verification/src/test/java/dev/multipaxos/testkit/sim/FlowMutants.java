@@ -92,14 +92,16 @@ final class FlowMutants {
                                 "the leader proposes a forwarded command that it has refused as overloaded",
                                 "uncount(entry);\n        refuse(now, entry);",
                                 "refuse(now, entry);\n        enqueue(now, entry, nowNanos);")
-                        .foundBy(OVERLOAD + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
+                        .foundBy(OVERLOAD
+                                + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
                 Mutant.runtime(
                                 "calls/PendingProposals",
                                 "RETRY_IS_OVERLOADED",
                                 "a command fails as overloaded although an earlier copy may be in the log",
                                 "if (call.submissions() > 0) {\n            call.holdUntil(",
                                 "if (false) {\n            call.holdUntil(")
-                        .foundBy(OVERLOAD + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
+                        .foundBy(OVERLOAD
+                                + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
                 Mutant.runtime(
                                 "calls/OverloadDetector",
                                 "BURST_IS_OVERLOAD",

@@ -68,7 +68,8 @@ class LinkEfficiencyTest {
             int seconds = trial.draw("seconds", 2, 2);
             cluster.pass(seconds * SECOND);
 
-            int successes = cluster.calls().endedIn(begun, cluster.now()).successes().count();
+            int successes =
+                    cluster.calls().endedIn(begun, cluster.now()).successes().count();
             trial.atLeast("share of the link", (double) successes * COMMAND_BYTES / seconds / rate, 0.9);
             trial.atMost("elections", cluster.elections() - elections, 0);
         });
@@ -90,7 +91,8 @@ class LinkEfficiencyTest {
             cluster.pass(8 * SECOND);
             client.rate(0);
 
-            int successes = cluster.calls().endedIn(begun, cluster.now()).successes().count();
+            int successes =
+                    cluster.calls().endedIn(begun, cluster.now()).successes().count();
             trial.atLeast("share of the link", successes / 8.0 / capacity, 0.9);
             trial.atMost("elections", cluster.elections() - elections, 0);
         });
@@ -157,7 +159,10 @@ class LinkEfficiencyTest {
     void a_snapshot_crosses_a_very_slow_link_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.snapshotBytes = trial.draw("snapshotBytes", 3_000_000, 4_000_000);
-            cluster.retention = cluster.retention.withKeepBytes(0).withSnapshotEveryBytes(1 << 20).withUnverifiedSnapshotLogBytes(0);
+            cluster.retention = cluster.retention
+                    .withKeepBytes(0)
+                    .withSnapshotEveryBytes(1 << 20)
+                    .withUnverifiedSnapshotLogBytes(0);
             cluster.limits = cluster.limits.withAlpha(16).withRing(32);
             cluster.start();
             int absent = cluster.others(cluster.leader()).get(0);
@@ -207,7 +212,9 @@ class LinkEfficiencyTest {
             int elections = cluster.elections();
             new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, 1_000);
             cluster.pass(SECOND);
-            double healthy = cluster.calls().endedIn(cluster.now() - SECOND, cluster.now()).millis(0.99);
+            double healthy = cluster.calls()
+                    .endedIn(cluster.now() - SECOND, cluster.now())
+                    .millis(0.99);
 
             int slow = cluster.others(cluster.leader()).get(0);
             cluster.roundTrip(slow, trial.draw("rttMillis", 1, 300) * MILLI);

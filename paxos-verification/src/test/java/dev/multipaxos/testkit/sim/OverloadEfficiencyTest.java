@@ -38,10 +38,13 @@ class OverloadEfficiencyTest {
     private static void checkOverload(EfficiencyTrial trial, ResourceCluster cluster, int times) {
         double capacity = start(trial, cluster);
         int elections = cluster.elections();
-        int member = trial.draw("isAtFollower", 0, 1) == 1 ? cluster.others(cluster.leader()).get(0) : cluster.leader();
+        int member = trial.draw("isAtFollower", 0, 1) == 1
+                ? cluster.others(cluster.leader()).get(0)
+                : cluster.leader();
         OpenLoopClient client = new OpenLoopClient(cluster, () -> member, COMMAND_BYTES, capacity / 2);
         cluster.pass(2 * SECOND);
-        double healthy = cluster.calls().endedIn(cluster.now() - SECOND, cluster.now()).millis(0.5);
+        double healthy =
+                cluster.calls().endedIn(cluster.now() - SECOND, cluster.now()).millis(0.5);
 
         client.rate(times * capacity);
         cluster.pass(trial.draw("seconds", 25, 30) * SECOND);
@@ -138,7 +141,10 @@ class OverloadEfficiencyTest {
             cluster.awaitCalls();
             cluster.pass(2 * SECOND);
 
-            trial.atLeast("refused commands", cluster.calls().where(Calls.Call::isOverloaded).count(), 1);
+            trial.atLeast(
+                    "refused commands",
+                    cluster.calls().where(Calls.Call::isOverloaded).count(),
+                    1);
         });
     }
 }

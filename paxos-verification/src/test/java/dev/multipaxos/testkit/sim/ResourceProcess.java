@@ -161,7 +161,8 @@ abstract class ResourceProcess extends SimulatedProcess {
             return;
         }
         workers.forEach(Worker::wake);
-        long due = cluster.now() + Math.max(STEP_MICROS, clock.micros(Math.min(untilTickNanos(), POLL_MICROS * 1_000L)));
+        long due =
+                cluster.now() + Math.max(STEP_MICROS, clock.micros(Math.min(untilTickNanos(), POLL_MICROS * 1_000L)));
         if (alarmAt <= cluster.now() || due < alarmAt) {
             alarmAt = due;
             after(due - cluster.now(), () -> {

@@ -140,7 +140,8 @@ class SlowMemberEfficiencyTest {
         fault.accept(cluster.leader());
         cluster.pass(17 * SECOND);
 
-        Calls later = cluster.calls().endedIn(begun + 15 * SECOND, cluster.now()).successes();
+        Calls later =
+                cluster.calls().endedIn(begun + 15 * SECOND, cluster.now()).successes();
         trial.atLeast("share of the throughput", later.count() / 2.0 / rate, 0.9);
         trial.atMost("p50 in ms", later.millis(0.5), healthy / 0.9);
         trial.atMost("elections", cluster.elections() - elections, 4);
