@@ -18,8 +18,8 @@ public enum Fault {
     /** The nodes are split into two groups that cannot communicate. */
     PARTITION,
     /**
-     * A node's incoming and outgoing messages are held back and then delivered in a burst. Throughout the run, all links
-     * also have a limited rate and a delay.
+     * A node's incoming and outgoing messages are held back and then delivered in a burst. Throughout the run, all
+     * links also have a limited rate and a delay.
      */
     CLOG,
     /** {@link #CLOG} is applied to all nodes, one after the other. The nodes are then released in a different order. */

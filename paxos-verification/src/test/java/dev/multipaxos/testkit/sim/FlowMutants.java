@@ -105,7 +105,7 @@ final class FlowMutants {
                 Mutant.runtime(
                                 "calls/OverloadDetector",
                                 "BURST_IS_OVERLOAD",
-                                "the leader takes any lasting queue for an overload, although its commands would meet their deadlines",
+                                "the leader refuses a burst whose commands would meet their deadlines",
                                 "failed * APPLIED_PER_FAILURE > applied && ",
                                 "")
                         .foundBy(OVERLOAD + "a_short_surge_that_fits_its_deadlines_completes"));
