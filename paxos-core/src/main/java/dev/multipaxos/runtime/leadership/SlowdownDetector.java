@@ -125,7 +125,12 @@ public final class SlowdownDetector {
         List<Integer> members = List.copyOf(replica.register().members().nodes());
         List<Candidate> known = reports.of(members, now);
         known.forEach(one -> checkMember(one, known));
-        reports.machine().links().forEach(this::checkLink);
+        reports.machine().links().forEach((peer, link) -> {
+            // Only members respond to each other's reports.
+            if (members.contains(self) && members.contains(peer)) {
+                checkLink(peer, link);
+            }
+        });
         checkLeader(known);
         checkLoad();
         Map<Integer, Duration> lags = lags(members);
@@ -137,8 +142,10 @@ public final class SlowdownDetector {
             }
         }
         lags.forEach((member, lag) -> {
+            Fitness report = reports.recent(member, now);
             if (lag.toNanos() >= LAG_NANOS
-                    && reports.recent(member, now) != null
+                    && report != null
+                    && report.apply().executedUpTo() < replica.slotOut() - 1 // Otherwise this member is no faster.
                     && visible.stream().noneMatch(slowdown -> slowdown.member() == member)) {
                 visible.add(new Slowdown(
                         member, Cause.LAGS, "member " + member + " is " + time(lag.toNanos()) + " behind"));

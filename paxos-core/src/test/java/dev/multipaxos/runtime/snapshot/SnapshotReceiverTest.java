@@ -81,12 +81,24 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_missing_part_is_requested_again_after_a_timeout() {
+    void a_missing_part_is_requested_again_once_a_probe_has_overtaken_it() {
         offer(1, id);
         pass(receiver.dueNanos() - now - 1);
         assertThat(host.controlMessages).hasSize(1);
         pass(1);
-        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, PART));
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, 1));
+        part(1, 0, new byte[1]);
+        assertThat(host.controlMessages).hasSize(3).endsWith(request(1, PART));
+    }
+
+    @Test
+    void a_part_that_is_merely_slow_is_not_requested_again() {
+        offer(1, id);
+        pass(receiver.dueNanos() - now);
+        part(1, 0, new byte[PART]);
+        part(1, 0, new byte[1]);
+        assertThat(host.controlMessages)
+                .containsExactly(request(0, PART), request(0, 1), request(PART, PART), request(2 * PART, PART));
     }
 
     @Test
@@ -112,7 +124,7 @@ class SnapshotReceiverTest {
     void a_silent_provider_is_retried_while_there_is_no_other() {
         offer(1, id);
         pass(SnapshotReceiver.PROVIDER_NANOS_MAX);
-        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, PART));
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, 1));
     }
 
     @Test

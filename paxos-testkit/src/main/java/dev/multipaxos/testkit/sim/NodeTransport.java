@@ -54,7 +54,11 @@ final class NodeTransport extends SimulatedTransport {
 
     /** {@return the frame's proposal, which has waited for the link's window; null for any other frame} */
     private static @Nullable Message delayedProposal(Bytes frame) {
-        return decode(frame) instanceof Message.Accept accept ? accept : null;
+        try {
+            return read(frame) instanceof Message.Accept accept ? accept : null;
+        } catch (WireException e) {
+            return null; // A test may send any bytes. The receiver's checks report a node that does.
+        }
     }
 
     private void noticeRepeat(int peer, Bytes frame) {
@@ -67,24 +71,28 @@ final class NodeTransport extends SimulatedTransport {
     }
 
     /** {@return the control message in a frame, or null if the frame holds a protocol message} */
-    /** {@return the frame's {@link Message} or {@link ControlMessage}} */
     private static Object decode(Bytes frame) {
-        List<Object> found = new ArrayList<>();
         try {
-            PeerCodec.decode(frame, new PeerFrames() {
-                @Override
-                public void onMessage(Envelope envelope, Message message) {
-                    found.add(message);
-                }
-
-                @Override
-                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
-                    found.add(controlMessage);
-                }
-            });
+            return read(frame);
         } catch (WireException e) {
             throw new AssertionError("a frame that a node sent cannot be decoded: " + e, e);
         }
+    }
+
+    /** {@return the frame's {@link Message} or {@link ControlMessage}} */
+    private static Object read(Bytes frame) throws WireException {
+        List<Object> found = new ArrayList<>();
+        PeerCodec.decode(frame, new PeerFrames() {
+            @Override
+            public void onMessage(Envelope envelope, Message message) {
+                found.add(message);
+            }
+
+            @Override
+            public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
+                found.add(controlMessage);
+            }
+        });
         return found.get(0);
     }
 }

@@ -61,6 +61,18 @@ class FitnessTest {
     }
 
     @Test
+    void a_command_that_is_expensive_everywhere_names_no_member() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            cluster.applyCost(18 * SECOND);
+            cluster.propose(cluster.leader(), 0, BYTES);
+
+            assertThat(cluster.passUntil(15 * SECOND, () -> cluster.node(1).health().has(Reason.MEMBERS_SLOW)))
+                    .isFalse();
+        });
+    }
+
+    @Test
     void a_slow_state_machine_is_named() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.applyCost(MILLI);
