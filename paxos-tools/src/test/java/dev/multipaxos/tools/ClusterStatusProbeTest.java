@@ -71,7 +71,8 @@ class ClusterStatusProbeTest {
                 "executedSlot":90,"knownUpToSlot":95,"rebuilding":false,\
                 "snapshotSlot":40,"snapshotTime":"1970-01-01T00:00:00Z",\
                 "disk":"PLENTY","diskUsableBytes":9223372036854775807,\
-                "pendingCalls":0,"memoryBytes":0,"connected":[2],"version":0},\
+                "pendingCalls":0,"memoryBytes":0,"connected":[2],\
+                "lagMillis":0,"peers":[],"slowdowns":[],"version":0},\
                 {"id":2,"address":"db2:7001","answers":false,"trouble":"it \\"sleeps\\""}],\
                 "leader":1,"settled":true,"whole":false}""";
         assertThat(out).hasToString(expected);

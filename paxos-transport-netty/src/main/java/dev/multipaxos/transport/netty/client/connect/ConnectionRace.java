@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * complete handshake wins. Owned by one event loop.
  */
 public final class ConnectionRace implements ConnectionAttempt.Owner {
+    /** How often a relay's address is asked again, in case it is a load balancer that picks a better member. */
+    private static final int REPEATS_MAX = 2;
+
     private final Dialer dialer;
     private final Reachability reachability;
     private final ConnectionUser link;
@@ -31,6 +34,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private @Nullable ScheduledFuture<?> timer;
     private boolean hasAskedOthers;
+    private int repeats;
     private String relayError = "";
     private boolean isOver;
 
@@ -71,20 +75,39 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private void askNextAfter(long nanos) {
         cancelTimer();
-        if (!alternatives.isEmpty()) {
+        if (!alternatives.isEmpty() || (hasAskedOthers && mayRepeat())) {
             timer = dialer.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
         }
     }
 
     private void onTimer() {
-        // If a relay is already waiting for the member, a second relay would only wait too.
-        if (!isOver && running.stream().noneMatch(ConnectionAttempt::isRelayed)) {
+        if (isOver) {
+            return;
+        }
+        ConnectionAttempt waiting =
+                running.stream().filter(ConnectionAttempt::isRelayed).findFirst().orElse(null);
+        if (waiting != null) {
+            // The member is probably down, unless the client depends on relays and this relay is partitioned from it.
+            if (mayRepeat()) {
+                repeats++;
+                ask(alternatives.isEmpty() ? waiting.server() : alternatives.remove());
+            }
+        } else if (!alternatives.isEmpty()) {
             askNext();
+        } else if (running.stream().anyMatch(attempt -> attempt != direct)) {
+            askNextAfter(Dialer.HEAD_START_NANOS); // On a distant link, the relay has not responded yet.
         }
     }
 
+    private boolean mayRepeat() {
+        return !hasResponded && repeats < REPEATS_MAX;
+    }
+
     private void askNext() {
-        HostPort gateway = alternatives.remove();
+        ask(alternatives.remove());
+    }
+
+    private void ask(HostPort gateway) {
         ConnectionAttempt attempt = new ConnectionAttempt(dialer, gateway, target.member(), link, this);
         hasAskedOthers = true;
         running.add(attempt);
