@@ -181,7 +181,7 @@ final class CommandQueue {
     }
 
     private void enqueue(Backlog now, QueuedCommands entry, long nowNanos) {
-        now.shares().onAdmitted(runOf(entry), entry.count(), nowNanos);
+        now.shares().onAdmitted(runOf(entry), entry.count(), entry.isRepeated(), nowNanos);
         waiting.add(entry);
     }
 
@@ -245,7 +245,7 @@ final class CommandQueue {
         uncount(entry);
         Backlog now = backlog;
         if (now != null && from == waiting && runOf(entry).isWork()) {
-            now.shares().onLeft(runOf(entry), entry.count());
+            now.shares().onLeft(runOf(entry), entry.count(), entry.isRepeated());
         }
     }
 

@@ -26,7 +26,8 @@ final class SessionShares {
     }
 
     private final Map<Long, Share> shares = new HashMap<>();
-    private int waiting;
+    // Repeated commands do not count here. They are never refused, and must not displace those of other sessions.
+    private int waitingOriginals;
     private int active; // the number of sessions with waiting commands
     private int credit = PASSES_MAX / 4 * APPLIED_PER_PASS; // in applied commands
 
@@ -85,25 +86,25 @@ final class SessionShares {
             return 0;
         }
         int sessions = share.waiting == 0 ? active + 1 : active;
-        int room = Math.min(Math.max(1, queueMax / sessions) - share.waiting, 2 * queueMax - waiting);
+        int room = Math.min(Math.max(1, queueMax / sessions) - share.waiting, 2 * queueMax - waitingOriginals);
         int allowed = Math.max(0, Math.min(count, room));
         share.hasGap = allowed < count;
         return allowed;
     }
 
-    void onAdmitted(QueuedCommands.Run run, int count, long nowNanos) {
+    void onAdmitted(QueuedCommands.Run run, int count, boolean isRepeated, long nowNanos) {
         Share share = of(run, nowNanos);
         active += share.waiting == 0 ? 1 : 0;
         share.waiting += count;
-        waiting += count;
+        waitingOriginals += isRepeated ? 0 : count;
         share.highestAdmitted = Math.max(share.highestAdmitted, run.firstSequence() + count - 1);
     }
 
-    void onLeft(QueuedCommands.Run run, int count) {
+    void onLeft(QueuedCommands.Run run, int count, boolean isRepeated) {
         Share share = shares.get(run.session());
         if (share != null) {
             share.waiting -= count;
-            waiting -= count;
+            waitingOriginals -= isRepeated ? 0 : count;
             active -= share.waiting == 0 ? 1 : 0;
         }
     }
@@ -121,7 +122,7 @@ final class SessionShares {
             share.highestAdmitted = 0;
             share.hasGap = false;
         }
-        waiting = 0;
+        waitingOriginals = 0;
         active = 0;
     }
 

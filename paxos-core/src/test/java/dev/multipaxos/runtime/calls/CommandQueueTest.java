@@ -105,6 +105,31 @@ class CommandQueueTest {
         assertThat(takeAll(10)).containsExactly("6:KEEP_ALIVE", "7:1+1", "7:2+2", "5:1+2", "5:3+1", "5:CLOSE", "8:1+2");
     }
 
+    /** Applies 100 commands per second and offers twice as many in session 5, until the queue is overloaded. */
+    private void overload() {
+        for (long sequence = 1; !queue.load(nowNanos).isOverloaded(); sequence += 2) {
+            add(4_000 * MILLI, work(5, 1, sequence, sequence + 1));
+            nowNanos += 10 * MILLI;
+            queue.take(1);
+            queue.review(1, nowNanos);
+            queue.publish(new LogPacer(), 0, nowNanos);
+        }
+    }
+
+    @Test
+    void the_resent_commands_of_one_session_do_not_take_the_share_of_another() {
+        overload();
+        for (int i = 0; i < 100; i++) {
+            add(4_000 * MILLI, work(5, 1, 1));
+        }
+        refused.clear();
+
+        add(4_000 * MILLI, work(6, 1, 1, 2, 3, 4, 5, 6, 7, 8));
+        add(4_000 * MILLI, work(6, 1, 9, 10, 11, 12, 13, 14, 15, 16, 17));
+
+        assertThat(refused).isEmpty();
+    }
+
     @Test
     void a_pause_of_the_state_machine_is_no_overload() {
         for (long sequence = 1; sequence < 2_000; sequence += 2) {
