@@ -86,6 +86,15 @@ public final class ModelCluster {
 
     int keepAlives;
 
+    /** The capacity of the link from the client; 0 if messages arrive at once. */
+    long bytesPerSecond;
+
+    /** The time that a link with limited capacity adds to each request. */
+    Duration roundTrip = Duration.ZERO;
+
+    /** Whether the result of a command is the command; otherwise it is empty. */
+    boolean echoes = true;
+
     /** How long a query runs before it returns its result. */
     int queryMillis;
 
@@ -225,7 +234,7 @@ public final class ModelCluster {
         }
         Bytes result = results.computeIfAbsent(command.sequence(), first -> {
             executions.merge(command.payload().toUtf8(), 1, Integer::sum);
-            return command.payload();
+            return echoes ? command.payload() : Bytes.EMPTY;
         });
         return new Result(command.session(), command.sequence(), Status.OK, result);
     }
@@ -243,6 +252,7 @@ public final class ModelCluster {
         private final MemorySocket socket;
         private boolean admitted;
         private long lastQuery;
+        private long linkFreeNanos; // the elapsed time at which the link has carried all messages so far
 
         Client(int member, MemorySocket socket) {
             this.member = member;
@@ -260,12 +270,31 @@ public final class ModelCluster {
                             1, 77, 1, member, 0, 5, 1, 0, Bytes.EMPTY, 1, levels, "", 0, Contact.Kind.UNKNOWN, 0, "");
                     socket.deliver(Frame.HELLO, HelloCodec.encode(hello), Bytes.EMPTY);
                     admitted = true;
+                } else if (frame.kind() == Frame.DATA && bytesPerSecond > 0) {
+                    carry(
+                            ClientCodec.decode(Bytes.wrap(frame.body().toArray())),
+                            frame.body().length());
                 } else if (frame.kind() == Frame.DATA) {
                     onMessage(ClientCodec.decode(frame.body()));
                 }
             } catch (WireException e) {
                 throw new AssertionError(e);
             }
+        }
+
+        private void carry(ClientMessage message, int bytes) {
+            long now = network.loop.elapsed().toNanos();
+            linkFreeNanos = Math.max(linkFreeNanos, now) + bytes * 1_000_000_000L / bytesPerSecond;
+            Runnable arrival = () -> {
+                try {
+                    if (clients.contains(this)) {
+                        onMessage(message);
+                    }
+                } catch (WireException e) {
+                    throw new AssertionError(e);
+                }
+            };
+            network.loop.schedule(arrival, linkFreeNanos - now + roundTrip.toNanos(), TimeUnit.NANOSECONDS);
         }
 
         private void onMessage(ClientMessage message) throws WireException {

@@ -45,7 +45,7 @@ public final class SteppedClient implements AutoCloseable {
     public final ManualLoop loop = network.loop;
     public final ModelCluster cluster;
 
-    private final ClientRequestBudget room = new ClientRequestBudget(10_000, 1 << 20);
+    private final ClientRequestBudget room = new ClientRequestBudget(10_000, 64 << 20);
     private final String emptyBudget = room.toString();
     private final Callbacks callbacks = new Callbacks(loop, room::hasPending, () -> {});
     private final ClientRuntime runtime;

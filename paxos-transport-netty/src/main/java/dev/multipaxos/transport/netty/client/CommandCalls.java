@@ -8,6 +8,7 @@ import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.ArrayDeque;
@@ -34,6 +35,7 @@ public final class CommandCalls {
     private final SubmitFrames frames;
     private final ResponseWindow window;
     private final CallerOverload overload;
+    private final SubmitPacer pacer = new SubmitPacer();
     private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
 
     private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
@@ -119,9 +121,13 @@ public final class CommandCalls {
                 }
             }
         }
+        pacer.onFloor(session.floor());
         // The floor is the lowest sequence number whose result the cluster still keeps. Flow control counts every
         // command from the floor on, because their results all use memory in the cluster.
-        while (session.hasCapacity() && !waiting.isEmpty() && window.admit(session.next() - session.floor())) {
+        while (session.hasCapacity()
+                && !waiting.isEmpty()
+                && !pacer.isFull(now)
+                && window.admit(session.next() - session.floor())) {
             ClientCall<?> call = waiting.remove();
             call.numbered(session.next());
             session.add(call);
@@ -129,7 +135,24 @@ public final class CommandCalls {
                 return false;
             }
         }
+        if (waiting.isEmpty()) {
+            pacer.onDrained();
+        }
+        refuseLate(now);
         return endFrame();
+    }
+
+    /** Refuses the commands that have waited for the link for so long that they would miss their deadline. */
+    private void refuseLate(long now) {
+        while (!waiting.isEmpty() && pacer.isTooLate(waiting.element().deadlineNanos - now, now)) {
+            waiting.remove().fail(overloaded());
+            wasOverloaded = true;
+        }
+    }
+
+    private static PaxosException overloaded() {
+        return new PaxosException.Overloaded("commands arrive faster than the link to the leader carries them or the"
+                + " group executes them; the command was not executed, try again later or send fewer commands");
     }
 
     private boolean send(ClientCall<?> call, long now) {
@@ -141,6 +164,7 @@ public final class CommandCalls {
                 new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload),
                 call.deadlineNanos - now);
         call.markSent(frames.id(), now, window);
+        pacer.onSent(call.sequence(), Commands.OVERHEAD_BYTES + call.payload.length(), call.deadlineNanos - now, now);
         session.recordSent(now);
         return true;
     }
@@ -194,7 +218,7 @@ public final class CommandCalls {
         renewalFrame = 0;
     }
 
-    public void onResults(ClientMessage.Results results) {
+    public void onResults(ClientMessage.Results results, long now) {
         boolean expired = false;
         hasResults = true;
         diskFull = "";
@@ -202,6 +226,7 @@ public final class CommandCalls {
             if (result.sequence() == 0) {
                 expired |= onSessionResult(result);
             } else if (session.isOpen() && session.id() == result.session()) {
+                pacer.onResult(result.sequence(), now);
                 ClientCall<?> call = session.find(result.sequence());
                 if (call != null) {
                     expired |= result.status() == ClientMessage.Status.SESSION_EXPIRED;
@@ -356,6 +381,7 @@ public final class CommandCalls {
         }
         long ended = session.id();
         executedSequence = 0;
+        pacer.clear();
         LOG.info("session {} has expired; the next command will open a new one", ended);
         List<ClientCall<?>> neverTaken = new ArrayList<>();
         session.lost(call -> {
@@ -379,6 +405,7 @@ public final class CommandCalls {
      */
     public void onRefused(long frame, String full) {
         if (refused(frame)) {
+            pacer.clear();
             diskFull = full;
         }
         if (openingInFlight && openingFrame == frame) {
@@ -432,6 +459,7 @@ public final class CommandCalls {
 
     /** Marks all commands in flight for resending, because they may have been lost. */
     public void onLost() {
+        pacer.clear();
         openingInFlight = false;
         renewalFrame = 0;
         session.forEach(call -> {
@@ -481,9 +509,7 @@ public final class CommandCalls {
             markedPosition = 0;
         } else if (markedPosition == 0 || now - markedNanos >= CallerOverload.WAIT_NANOS_MAX / 2) {
             while (!waiting.isEmpty() && waiting.element().position <= markedPosition) {
-                waiting.remove()
-                        .fail(new PaxosException.Overloaded("commands arrive faster than the group executes them;"
-                                + " the command was not executed, try again later"));
+                waiting.remove().fail(overloaded());
                 overload.onRefused(now);
             }
             markedPosition = waiting.isEmpty() ? 0 : waiting.getLast().position;
@@ -510,10 +536,14 @@ public final class CommandCalls {
     }
 
     /** Like {@link #removeIf}, for a predicate that ends the calls whose deadline has passed. */
-    void expire(Predicate<ClientCall<?>> expires) {
+    void expire(Predicate<ClientCall<?>> expires, long now) {
         int before = waiting.size();
+        long floorBefore = session.floor();
         removeIf(expires);
         wasOverloaded |= waiting.size() < before;
+        if (!waiting.isEmpty() && (waiting.size() < before || session.floor() > floorBefore)) {
+            pacer.onExpired(now);
+        }
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */

@@ -157,8 +157,9 @@ public final class GroupClient {
      */
     public boolean onResponse(ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
-            restartWait();
-            commands.onResults(results);
+            long now = connector.nanoTime();
+            silence.restart(now);
+            commands.onResults(results, now);
         } else if (message instanceof ClientMessage.QueryResult result) {
             restartWait();
             queries.onResult(result);
@@ -250,7 +251,7 @@ public final class GroupClient {
     /** Fails the calls whose deadline has passed. */
     void expire(long now) {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
-        commands.expire(expires);
+        commands.expire(expires, now);
         queries.removeIf(expires);
         nearestReads.removeIf(call -> expire(call, now, locator.nearest()));
         if (membershipCalls != null) {

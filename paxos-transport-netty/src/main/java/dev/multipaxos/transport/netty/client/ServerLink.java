@@ -109,7 +109,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink sibling; // another connection of the same client
     private long notBeforeNanos;
-    private String lastError = "no server was reached yet";
+    private @Nullable String lastError; // null if nothing has failed since the last result
     private final Set<String> errorsLogged = new LinkedHashSet<>();
     private boolean closed;
 
@@ -211,12 +211,20 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     @Override
     public String lastError() {
-        return lastError;
+        if (lastError != null) {
+            return lastError;
+        }
+        return admitted == null
+                ? "no server was reached yet"
+                : "none; the client is connected to " + server + ", but that server or the link may be slow";
     }
 
     @Override
     public void progress() {
         servers.progress();
+        if (admitted != null) {
+            lastError = null;
+        }
     }
 
     @Override

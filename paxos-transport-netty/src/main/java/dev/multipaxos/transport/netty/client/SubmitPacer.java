@@ -1,0 +1,130 @@
+package dev.multipaxos.transport.netty.client;
+
+import java.util.ArrayDeque;
+
+/**
+ * Limits the bytes of a session's commands in transit to what gets its results within a target time. A command in a
+ * socket buffer can be neither refused nor checked against its deadline, so it should wait in the client instead
+ * ({@code docs/decisions/0082}). A result shows that its command and all earlier ones have left the link. Guarded by
+ * the lock on the client's calls.
+ */
+final class SubmitPacer {
+    /** Commands are measured in flights of at least this size, so small commands cause almost no work. */
+    private static final int FLIGHT_BYTES = 16 << 10;
+
+    /** This many bytes may always be in transit. A flight with fewer bytes ahead of it measures the latency. */
+    private static final int BYTES_MIN = 2 * FLIGHT_BYTES;
+
+    private static final int INITIAL_BYTES = 1 << 20;
+
+    /** The target is at least this time plus one and a half latencies, which keeps a long link full. */
+    private static final long SLACK_NANOS = 150_000_000;
+
+    /** The target is also at least a command's remaining time divided by this number. */
+    private static final int DEADLINE_DIVISOR = 4;
+
+    /**
+     * Consecutive commands, described by the last of them.
+     *
+     * @param bytesAhead the bytes of the earlier flights that were still in transit
+     */
+    private record Flight(long sequence, long sentNanos, long leftNanos, long bytes, long bytesAhead) {}
+
+    private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
+    private long flightBytes;
+    private long looseBytes; // in transit, but not yet part of a flight
+    private long lastSequence;
+    private long bytesMax = INITIAL_BYTES;
+    private long latencyNanos;
+    private long tookNanos; // the time that the last delivered flight took
+    private long deliveredNanos;
+    private boolean hasMissedDeadline;
+
+    /** Counts a command, unless it is a copy of a command that was already counted. */
+    void onSent(long sequence, int bytes, long leftNanos, long now) {
+        if (sequence <= lastSequence) {
+            return;
+        }
+        lastSequence = sequence;
+        looseBytes += bytes;
+        if (looseBytes >= FLIGHT_BYTES) {
+            flights.add(new Flight(sequence, now, leftNanos, looseBytes, flightBytes));
+            flightBytes += looseBytes;
+            looseBytes = 0;
+        }
+    }
+
+    /** Handles a result of any kind, even if its call has already ended. */
+    void onResult(long sequence, long now) {
+        if (sequence >= lastSequence) {
+            looseBytes = 0;
+        }
+        while (!flights.isEmpty() && flights.element().sequence() <= sequence) {
+            onDelivered(removeFirst(), now);
+        }
+    }
+
+    private Flight removeFirst() {
+        Flight first = flights.remove();
+        flightBytes -= first.bytes();
+        return first;
+    }
+
+    private void onDelivered(Flight flight, long now) {
+        deliveredNanos = now;
+        tookNanos = Math.max(1, now - flight.sentNanos());
+        latencyNanos = flight.bytesAhead() < BYTES_MIN ? tookNanos : Math.min(latencyNanos, tookNanos);
+        long targetNanos = targetNanos(flight);
+        long fitting = (long) ((double) (flight.bytesAhead() + flight.bytes()) * targetNanos / tookNanos);
+        // A flight that was in time may not have filled the link, so it shows only a lower bound.
+        bytesMax = tookNanos <= targetNanos ? Math.max(bytesMax, fitting) : fitting;
+    }
+
+    private long targetNanos(Flight flight) {
+        return Math.max(SLACK_NANOS + latencyNanos * 3 / 2, flight.leftNanos() / DEADLINE_DIVISOR);
+    }
+
+    /** Gives up the flights whose calls have all ended without a result. The floor is the oldest pending command. */
+    void onFloor(long floor) {
+        while (!flights.isEmpty() && flights.element().sequence() < floor) {
+            removeFirst();
+            bytesMax = BYTES_MIN;
+        }
+    }
+
+    /** {@return whether further commands must wait} */
+    boolean isFull(long now) {
+        if (flightBytes < BYTES_MIN) {
+            return false;
+        }
+        Flight first = flights.element();
+        return flightBytes + looseBytes >= bytesMax || now - first.sentNanos() > 2 * targetNanos(first);
+    }
+
+    /** Handles a missed deadline while commands wait. It shows an overload only if the link is full and delivers. */
+    void onExpired(long now) {
+        hasMissedDeadline |= tookNanos > 0 && now - deliveredNanos <= tookNanos && isFull(now);
+    }
+
+    /** Records that no command waits. An overload is over once the link is almost empty too. */
+    void onDrained() {
+        hasMissedDeadline &= flightBytes >= BYTES_MIN;
+    }
+
+    /**
+     * {@return whether a waiting command with this much time left should be refused} A prediction may be wrong, so
+     * nothing is refused until a command has really missed its deadline.
+     */
+    boolean isTooLate(long leftNanos, long now) {
+        return hasMissedDeadline && now - deliveredNanos <= tookNanos && leftNanos < tookNanos * 3 / 2;
+    }
+
+    /** Forgets the commands in transit, because they will be sent again or have failed. */
+    void clear() {
+        flights.clear();
+        flightBytes = 0;
+        looseBytes = 0;
+        lastSequence = 0;
+        hasMissedDeadline = false;
+    }
+}

@@ -1,0 +1,121 @@
+package dev.multipaxos.transport.netty;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests a client whose link to the leader is the bottleneck, in simulated time. */
+class SaturatedClientLinkTest {
+    private static final String COMMAND = "x".repeat(10_000);
+    private static final Duration DEADLINE = ofSeconds(10);
+
+    /** Creates a client whose link carries the given number of commands per second. */
+    private static SteppedClient client(Kind kind, int commandsPerSecond, int roundTripMillis) {
+        SteppedClient client = new SteppedClient(kind, 64 << 20);
+        client.execute("opens the session");
+        client.cluster.echoes = false;
+        client.cluster.bytesPerSecond = (long) commandsPerSecond * COMMAND.length();
+        client.cluster.roundTrip = ofMillis(roundTripMillis);
+        return client;
+    }
+
+    private static List<ClientCall<Object>> burst(SteppedClient client, int commands, Duration deadline) {
+        return Stream.generate(() -> client.propose(COMMAND, deadline))
+                .limit(commands)
+                .toList();
+    }
+
+    private static @Nullable Throwable failure(ClientCall<Object> call) {
+        assertThat(call).isDone();
+        return call.handle((result, why) -> why).getNow(null);
+    }
+
+    private static long count(List<ClientCall<Object>> calls, Class<? extends PaxosException> type) {
+        return calls.stream().filter(call -> type.isInstance(failure(call))).count();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PAXOS_CLIENT, 40, 10", "HOST_CLIENT, 40, 10", "PAXOS_CLIENT, 25, 2", "PAXOS_CLIENT, 100, 3"})
+    void the_link_stays_useful_and_the_excess_is_refused_unsent(Kind kind, int perSecond, int deadlineSeconds) {
+        try (SteppedClient client = client(kind, 20, 150)) {
+            List<ClientCall<Object>> calls = new ArrayList<>();
+            for (int i = 0; i < 60 * perSecond; i++) {
+                calls.add(client.propose(COMMAND, ofSeconds(deadlineSeconds)));
+                client.loop.runFor(ofMillis(1_000 / perSecond));
+            }
+            client.loop.runFor(DEADLINE);
+
+            long succeeded = calls.size() - count(calls, PaxosException.class);
+            long unknown = count(calls, PaxosException.OutcomeUnknown.class);
+            assertThat(succeeded).isGreaterThan(60 * 20 * 9 / 10);
+            assertThat((long) client.cluster.executions(COMMAND)).isBetween(succeeded, succeeded + unknown);
+            List<ClientCall<Object>> late = calls.subList(calls.size() / 2, calls.size());
+            assertThat(count(late, PaxosException.Overloaded.class))
+                    .isPositive()
+                    .isEqualTo(count(late, PaxosException.class));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_burst_that_barely_meets_its_deadline_completes(Kind kind) {
+        try (SteppedClient client = client(kind, 20, 150)) {
+            List<ClientCall<Object>> calls = burst(client, 194, DEADLINE);
+            client.loop.runFor(DEADLINE.plusSeconds(1));
+            assertThat(count(calls, PaxosException.class)).isZero();
+        }
+    }
+
+    @Test
+    void callers_that_wait_for_their_results_are_not_refused() {
+        try (SteppedClient client = client(Kind.PAXOS_CLIENT, 20, 150)) {
+            List<ClientCall<Object>> calls = new ArrayList<>(burst(client, 160, DEADLINE));
+            for (int i = 0; i < calls.size(); i++) {
+                client.loop.runUntil(calls.get(i)::isDone, DEADLINE.plusSeconds(1));
+                if (calls.size() < 800) {
+                    calls.add(client.propose(COMMAND, DEADLINE));
+                }
+            }
+            assertThat(count(calls, PaxosException.class)).isZero();
+        }
+    }
+
+    @Test
+    void a_client_fills_100_megabits_per_second_at_a_round_trip_of_300_ms() {
+        try (SteppedClient client = client(Kind.PAXOS_CLIENT, 1_250, 300)) {
+            List<ClientCall<Object>> calls = burst(client, 4_000, ofSeconds(5));
+            client.loop.runFor(ofMillis(1_500));
+            int before = client.cluster.executions(COMMAND);
+            client.loop.runFor(ofSeconds(2));
+            assertThat(client.cluster.executions(COMMAND) - before).isGreaterThan(2_450);
+            client.loop.runFor(ofSeconds(2));
+            assertThat(count(calls, PaxosException.class)).isZero();
+        }
+    }
+
+    @Test
+    void a_timeout_does_not_report_an_error_that_a_result_has_followed() {
+        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
+            client.execute("opens the session");
+            client.cluster.elect(2);
+            client.execute("follows the redirect");
+            client.cluster.responds = false;
+            ClientCall<Object> call = client.propose("gets no result", ofMillis(300));
+            client.loop.runFor(ofMillis(400));
+            assertThat(failure(call)).hasMessageContaining("Last error: none");
+        }
+    }
+}
