@@ -156,7 +156,7 @@ final class LeakCheckExclusions {
             runtime.calls.Callbacks taken
             runtime.calls.LocalAdmission leaderChanges
             transport.netty.client.Callbacks taken
-            transport.netty.client.CommandCalls openingFrame
+            transport.netty.client.CommandCalls openingFrame resentFrom
             transport.netty.client.GroupClient queued
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token

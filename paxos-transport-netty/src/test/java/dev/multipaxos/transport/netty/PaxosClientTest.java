@@ -11,6 +11,9 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.FakeCluster.ResponseMode;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Result;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -257,6 +260,39 @@ class PaxosClientTest extends LeakChecked {
             await("another attempt", () -> cluster.frames >= before + 2);
             cluster.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
+        }
+    }
+
+    @Test
+    void after_a_deferred_command_all_later_commands_are_resent_together() throws Exception {
+        Object monitor = cluster;
+        try (PaxosClient<String, String> client = patient(1).start()) {
+            client.propose("1").get();
+            FakeCluster.Member leader = cluster.member(1);
+            leader.responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
+            List<CompletableFuture<String>> calls =
+                    List.of(client.propose("2"), client.propose("3"), client.propose("4"), client.propose("5"));
+            await("the commands to arrive", () -> cluster.executed.size() == 5);
+
+            synchronized (monitor) {
+                long session = cluster.commands.get(1).session();
+                cluster.commands.clear();
+                leader.responseMode = ResponseMode.ANSWERS;
+                for (Result result : List.of(
+                        new Result(session, 3, Status.UNKNOWN, Bytes.EMPTY),
+                        new Result(session, 2, Status.OK, Bytes.utf8("2#2")),
+                        new Result(session, 4, Status.UNKNOWN, Bytes.EMPTY))) {
+                    leader.send(leader.connections.get(0), new ClientMessage.Results(List.of(result)));
+                }
+            }
+
+            assertThat(calls.get(3).get()).isEqualTo("5#5");
+            synchronized (monitor) {
+                assertThat(cluster.commands).extracting(Command::sequence).containsExactly(3L, 4L, 5L);
+                assertThat(cluster.commands)
+                        .extracting(Command::acknowledgedBelow)
+                        .containsOnly(3L);
+            }
         }
     }
 

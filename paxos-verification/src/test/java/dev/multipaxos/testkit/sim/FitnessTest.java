@@ -67,7 +67,8 @@ class FitnessTest {
             cluster.applyCost(18 * SECOND);
             cluster.propose(cluster.leader(), 0, BYTES);
 
-            assertThat(cluster.passUntil(15 * SECOND, () -> cluster.node(1).health().has(Reason.MEMBERS_SLOW)))
+            assertThat(cluster.passUntil(
+                            15 * SECOND, () -> cluster.node(1).health().has(Reason.MEMBERS_SLOW)))
                     .isFalse();
         });
     }

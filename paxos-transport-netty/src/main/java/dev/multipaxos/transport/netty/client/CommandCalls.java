@@ -43,6 +43,12 @@ public final class CommandCalls {
     /** Whether a numbered command is not in flight and must be resent. */
     private boolean resend;
 
+    /** The lowest number of a command that reached the log before its predecessor; 0 if there is none. */
+    private long firstDeferred;
+
+    /** The session's floor when deferred commands were last resent; 0 if that command had to be sent again. */
+    private long resentFrom;
+
     /** Whether a request to open a session is in flight. */
     private boolean openingInFlight;
 
@@ -105,6 +111,7 @@ public final class CommandCalls {
             frames.add(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, session.floor(), Bytes.EMPTY));
             session.recordSent(now);
         }
+        resendDeferred();
         if (resend) {
             resend = false;
             for (long sequence = session.floor(); sequence < session.next(); sequence++) {
@@ -142,6 +149,7 @@ public final class CommandCalls {
         return endFrame();
     }
 
+<<<<<<< ours
     /** Refuses the commands that have waited for the link for so long that they would miss their deadline. */
     private void refuseLate(long now) {
         while (!waiting.isEmpty() && pacer.isTooLate(waiting.element().deadlineNanos - now, now)) {
@@ -153,6 +161,30 @@ public final class CommandCalls {
     private static PaxosException overloaded() {
         return new PaxosException.Overloaded("commands arrive faster than the link to the leader carries them or the"
                 + " group executes them; the command was not executed, try again later or send fewer commands");
+=======
+    /**
+     * Resends all pending commands together, once every command before the first deferred command has ended. Commands
+     * that were resent one by one would keep reaching the log out of order, and each would need its own round trip.
+     */
+    private void resendDeferred() {
+        if (firstDeferred != 0 && session.floor() >= firstDeferred) {
+            firstDeferred = 0;
+            resentFrom = session.floor();
+            session.forEach(ClientCall::lost);
+            resend = true;
+        }
+    }
+
+    private void onDeferred(long sequence) {
+        // Until the first resent command has ended, the reports for later commands refer to their earlier copies.
+        if (session.floor() == resentFrom && sequence > resentFrom) {
+            return;
+        }
+        if (sequence == resentFrom) {
+            link.pause(); // No predecessor explains this result, so an immediate retry could fail in the same way.
+        }
+        firstDeferred = firstDeferred == 0 ? sequence : Math.min(firstDeferred, sequence);
+>>>>>>> theirs
     }
 
     private boolean send(ClientCall<?> call, long now) {
@@ -263,6 +295,7 @@ public final class CommandCalls {
                     // call therefore must not fail as "not executed", and is sent again.
                     call.refused();
                     resend = true;
+                    resentFrom = call.sequence() == resentFrom ? 0 : resentFrom;
                     link.pause();
                 }
             }
@@ -304,11 +337,7 @@ public final class CommandCalls {
                         call,
                         new PaxosException.OutcomeUnknown(
                                 PeerText.oneLine(result.payload().toUtf8())));
-            case UNKNOWN -> {
-                call.lost();
-                resend = true;
-                link.pause();
-            }
+            case UNKNOWN -> onDeferred(call.sequence());
             case STOPPED -> {
                 call.lost();
                 resend = true;
@@ -381,7 +410,12 @@ public final class CommandCalls {
         }
         long ended = session.id();
         executedSequence = 0;
+<<<<<<< ours
         pacer.clear();
+=======
+        firstDeferred = 0;
+        resentFrom = 0;
+>>>>>>> theirs
         LOG.info("session {} has expired; the next command will open a new one", ended);
         List<ClientCall<?>> neverTaken = new ArrayList<>();
         session.lost(call -> {
@@ -454,6 +488,7 @@ public final class CommandCalls {
             }
         }
         resend |= any;
+        resentFrom = any ? 0 : resentFrom;
         return any;
     }
 

@@ -84,8 +84,10 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         if (isOver) {
             return;
         }
-        ConnectionAttempt waiting =
-                running.stream().filter(ConnectionAttempt::isRelayed).findFirst().orElse(null);
+        ConnectionAttempt waiting = running.stream()
+                .filter(ConnectionAttempt::isRelayed)
+                .findFirst()
+                .orElse(null);
         if (waiting != null) {
             // The member is probably down, unless the client depends on relays and this relay is partitioned from it.
             if (mayRepeat()) {

@@ -49,8 +49,8 @@ class ConnectionRaceTest implements ConnectionUser {
         });
         Duration wait = ofSeconds(2);
         List<HostPort> seeds = List.of(MemoryNetwork.address(BALANCER));
-        ClientSettings settings =
-                new ClientSettings("client", seeds, 1, 10, 1 << 20, 1 << 10, 1 << 20, wait, wait, wait, wait, false, null);
+        ClientSettings settings = new ClientSettings(
+                "client", seeds, 1, 10, 1 << 20, 1 << 10, 1 << 20, wait, wait, wait, wait, false, null);
         Dialer dialer = new Dialer(settings, network.loops, network.loop, new Resolver("unused"));
         new ConnectionRace(dialer, this, new Target(MemoryNetwork.address(MEMBER), MEMBER, false), 0).start();
     }
