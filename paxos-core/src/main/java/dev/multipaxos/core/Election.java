@@ -44,6 +44,7 @@ final class Election {
      *     campaign is not a transfer
      * @param candidate the candidate that this node last supported, possibly itself; 0 once a leader is known
      * @param supportTicks the ticks for which this node supports no other candidate
+     * @param supports how often this node has given a candidate time since it last knew a leader
      */
     record State(
             Phase phase,
@@ -63,7 +64,8 @@ final class Election {
             long ownRound,
             Ballot released,
             int candidate,
-            int supportTicks)
+            int supportTicks,
+            int supports)
             implements ReplicaState.Part {}
 
     /**
@@ -76,6 +78,9 @@ final class Election {
      * leader fails, because two nodes may campaign at the same time.
      */
     private static final int USUAL = 2;
+
+    /** This suffices for a node's own pre-vote, the pre-vote of the winner, and the promise to the winner. */
+    private static final int SUPPORTS_MAX = 3;
 
     private final int self;
     private final Parameters parameters;
@@ -100,6 +105,7 @@ final class Election {
     private Ballot released = Ballot.ZERO;
     private int candidate;
     private int supportTicks;
+    private int supports;
 
     Election(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
@@ -207,22 +213,28 @@ final class Election {
         }
         leaderTimeoutTicks = electionTicks();
         attempt = 0;
-        candidate = 0;
-        supportTicks = 0;
+        endSupport();
         follow();
     }
 
     /**
      * Gives a candidate, which may be this node, time to win. Otherwise two members that time out together would both
-     * win the pre-vote, and the second would depose the first. The time is shorter than T, so a candidate that cannot
-     * win delays the others only briefly.
+     * win the pre-vote, and the second would depose the first. The time is shorter than T, and is given only a few
+     * times, so that candidates which cannot win delay the others only briefly.
      */
     void support(int node) {
         int ticks = parameters.electionTicks() - 2 * parameters.heartbeatTicks();
         if (ticks > 0) {
             candidate = node;
-            supportTicks = Math.min(ticks + members.responseTicks(), linkTicks() - 1);
+            supportTicks = supports < SUPPORTS_MAX ? Math.min(ticks + members.responseTicks(), linkTicks() - 1) : 0;
+            supports = Math.min(supports + 1, SUPPORTS_MAX);
         }
+    }
+
+    private void endSupport() {
+        candidate = 0;
+        supportTicks = 0;
+        supports = 0;
     }
 
     /** Returns whether this node must not campaign yet, because it supports another candidate. */
@@ -323,8 +335,7 @@ final class Election {
         // Forget the previous leader, so that this node knows no leader when it later steps down.
         leaderTimeoutTicks = 0;
         attempt = 0;
-        candidate = 0;
-        supportTicks = 0;
+        endSupport();
         // Add this node to the set, and keep the members that are already in it because they have sent promises.
         heard |= members.bit(self);
         countdown = electionTicks();
@@ -473,7 +484,8 @@ final class Election {
                 ownRound,
                 released,
                 candidate,
-                supportTicks);
+                supportTicks,
+                supports);
     }
 
     void restore(State state) {
@@ -495,5 +507,6 @@ final class Election {
         released = state.released();
         candidate = state.candidate();
         supportTicks = state.supportTicks();
+        supports = state.supports();
     }
 }

@@ -149,7 +149,6 @@ public final class CommandCalls {
         return endFrame();
     }
 
-<<<<<<< ours
     /** Refuses the commands that have waited for the link for so long that they would miss their deadline. */
     private void refuseLate(long now) {
         while (!waiting.isEmpty() && pacer.isTooLate(waiting.element().deadlineNanos - now, now)) {
@@ -161,7 +160,8 @@ public final class CommandCalls {
     private static PaxosException overloaded() {
         return new PaxosException.Overloaded("commands arrive faster than the link to the leader carries them or the"
                 + " group executes them; the command was not executed, try again later or send fewer commands");
-=======
+    }
+
     /**
      * Resends all pending commands together, once every command before the first deferred command has ended. Commands
      * that were resent one by one would keep reaching the log out of order, and each would need its own round trip.
@@ -184,7 +184,6 @@ public final class CommandCalls {
             link.pause(); // No predecessor explains this result, so an immediate retry could fail in the same way.
         }
         firstDeferred = firstDeferred == 0 ? sequence : Math.min(firstDeferred, sequence);
->>>>>>> theirs
     }
 
     private boolean send(ClientCall<?> call, long now) {
@@ -410,12 +409,9 @@ public final class CommandCalls {
         }
         long ended = session.id();
         executedSequence = 0;
-<<<<<<< ours
         pacer.clear();
-=======
         firstDeferred = 0;
         resentFrom = 0;
->>>>>>> theirs
         LOG.info("session {} has expired; the next command will open a new one", ended);
         List<ClientCall<?>> neverTaken = new ArrayList<>();
         session.lost(call -> {
