@@ -3,6 +3,7 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
@@ -13,6 +14,7 @@ import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -21,14 +23,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests an election with large promises. With the default settings, a leader has up to 8 MiB of values in flight, and a
+ * Tests an election with large promises. A leader has up to 8 MiB of values in flight, and a
  * promise must report all of these values.
  */
 @Timeout(300)
 class LargePromiseOverTcpTest {
 
-    private static final int VALUE_BYTES = 1_000_000;
-    private static final int VALUES = 9;
+    /** A leader always proposes up to 1 MiB and one more value, even before it has measured its links. */
+    private static final List<Integer> VALUE_BYTES = List.of(250_000, 250_000, 250_000, 250_000, 7_500_000);
+
+    private static final Limits LIMITS =
+            Limits.defaults().withValueBytes(7_600_000).withFrameBytes(8_000_000);
 
     private static final class Discarding implements StateMachine<Bytes, Bytes> {
         @Override
@@ -139,6 +144,7 @@ class LargePromiseOverTcpTest {
             disks[id] = new MemoryStorage();
             nodes[id] = PaxosNode.builder(new Discarding(), Codec.bytes(), Codec.bytes())
                     .member(id, members)
+                    .limits(LIMITS)
                     .storage(disks[id])
                     .transport(NettyTransport.tcp())
                     .start();
@@ -150,9 +156,11 @@ class LargePromiseOverTcpTest {
     /** Proposes all values and waits until every member holds them. {@return whether the node is still the leader} */
     @SuppressWarnings("FutureReturnValueIgnored") // No command is executed before the leader dies.
     private boolean sendValues(int leader) {
-        for (int i = 1; i <= VALUES; i++) {
-            nodes[leader].propose(Bytes.wrap(new byte[VALUE_BYTES]));
-            long held = (long) i * VALUE_BYTES;
+        long total = 0;
+        for (int bytes : VALUE_BYTES) {
+            nodes[leader].propose(Bytes.wrap(new byte[bytes]));
+            total += bytes;
+            long held = total;
             for (int id = 1; id <= 3; id++) {
                 int node = id;
                 await(() -> nodes[node].status().load().memoryBytes() >= held

@@ -56,7 +56,11 @@ final class PortForwarder implements AutoCloseable {
             try {
                 client = server.accept();
                 sockets.add(client);
-                forward(client, target.getAsInt());
+                if (server.isClosed()) { // A blocked accept may still return a connection after the close.
+                    close(client);
+                } else {
+                    forward(client, target.getAsInt());
+                }
             } catch (IOException e) {
                 close(client);
             }

@@ -223,7 +223,10 @@ class RelayedClientsTest {
         PaxosClient<Long, Long> client = closeLater(client(real(leader % 3 + 1)).start());
         client.propose(1L).join();
 
-        crashDuringQuery(Objects.requireNonNull(fronts.get(leader)));
+        onQuery = () -> {
+            onQuery = () -> {};
+            Objects.requireNonNull(fronts.get(node(1).status().leader())).close();
+        };
 
         assertThatThrownBy(() -> client.read(Consistency.LINEARIZABLE, 0L).join())
                 .hasMessageContaining("The request may be the cause");

@@ -33,9 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SlowClientLinkTest {
     private static final int BYTES = 300_000;
-    private static final int BYTES_PER_SECOND = 150_000;
+    private static final int BYTES_PER_SECOND = 90_000;
     private static final String LARGE = "x".repeat(BYTES);
-    private static final Duration RETRY_INTERVAL = Duration.ofMillis(700);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private static PaxosNode<String, String> node(PortForwarder link, int port) {
         return PaxosNode.builder(new Register(), Codec.utf8(), Codec.utf8())

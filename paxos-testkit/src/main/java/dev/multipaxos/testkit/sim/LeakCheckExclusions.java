@@ -141,6 +141,10 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotSender lastServed
             transport.netty.server.InboundConnections lastClient open peers
             transport.netty.connection.Connection silentIntervals waitingProgress
+            transport.netty.server.InboundConnections activities
+            transport.netty.server.MemberAddresses addresses
+            transport.netty.server.PeerActivity reads
+            transport.netty.server.SilenceDetector *
             transport.netty.NettyTransport peers
             transport.netty.client.ServerLink cluster node voters
             transport.netty.client.Servers known leadersInTurn seeds failures turn
@@ -157,6 +161,11 @@ final class LeakCheckExclusions {
             runtime.calls.LocalAdmission leaderChanges
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame resentFrom
+            transport.netty.client.CommandCalls executedSequence
+            transport.netty.client.SubmitPacer bytesMax lastSequence
+            transport.netty.client.Servers members
+            transport.netty.client.connect.Reachability gateways histories
+            session.CallerOverload floor
             transport.netty.client.GroupClient queued
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token

@@ -288,7 +288,7 @@ public final class NettyTransport implements Transport {
                             id,
                             remote,
                             frameBytesMax,
-                            transportState().inboundConnections().activity(node)::get);
+                            transportState().inboundConnections().activity(node));
             peer.start();
             return peer;
         });

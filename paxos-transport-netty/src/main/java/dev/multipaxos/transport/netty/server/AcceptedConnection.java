@@ -120,7 +120,7 @@ public final class AcceptedConnection extends Connection {
 
     private void reportProgress(ChannelHandlerContext context, InboundConnections.Sender from) {
         reportedNanos = System.nanoTime();
-        inboundConnections.activity(from.node()).incrementAndGet();
+        inboundConnections.activity(from.node()).onData();
         send(context, Frame.PONG, KINDS);
     }
 

@@ -46,7 +46,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
     private final ConcurrentHashMap<Sender, AcceptedConnection> peers = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Long, AcceptedConnection> clients = new ConcurrentHashMap<>();
-    private final ConcurrentHashMap<Integer, AtomicInteger> activities = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Integer, PeerActivity> activities = new ConcurrentHashMap<>();
     private final AtomicInteger clientCount = new AtomicInteger();
     private final AtomicInteger handshakeCount = new AtomicInteger();
     private final AtomicLong lastClient = new AtomicLong();
@@ -103,8 +103,8 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     }
 
     /** {@return a counter that grows while data arrives from a member} */
-    public AtomicInteger activity(int node) {
-        return activities.computeIfAbsent(node, unused -> new AtomicInteger());
+    public PeerActivity activity(int node) {
+        return activities.computeIfAbsent(node, unused -> new PeerActivity());
     }
 
     /** {@return the id of the new client, or 0 if the client limit is reached} */
