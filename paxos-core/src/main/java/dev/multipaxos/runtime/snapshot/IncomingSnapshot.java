@@ -34,7 +34,6 @@ final class IncomingSnapshot {
     private int from;
     private int partBytes;
     private int ahead = 1;
-    private boolean isProbing; // Whether the byte at the current position was requested alone.
     private boolean losesChunks; // Whether a loss was seen since the last chunk, so that the next retry needs no probe.
     private long asked; // The byte offset up to which chunks were requested.
     private long askedNanos;
@@ -121,7 +120,6 @@ final class IncomingSnapshot {
     private void askAgain(long nowNanos) {
         asked = writer.position();
         ahead = 1;
-        isProbing = false;
         ask(nowNanos);
     }
 
@@ -149,7 +147,6 @@ final class IncomingSnapshot {
             losesChunks = false;
             askAgain(nowNanos);
         } else {
-            isProbing = true;
             askedNanos = nowNanos;
             host.sendMessage(from, new ControlMessage.SnapshotRequest(name, writer.position(), 1));
         }
@@ -179,8 +176,7 @@ final class IncomingSnapshot {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        losesChunks = isProbing && bytes.length() == 1;
-        isProbing = false;
+        losesChunks = bytes.length() == 1; // This is the response to a probe, or else the end of a file.
         if (losesChunks) {
             asked = writer.position();
             ahead = 1;

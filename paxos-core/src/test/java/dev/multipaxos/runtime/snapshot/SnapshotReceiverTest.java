@@ -92,6 +92,13 @@ class SnapshotReceiverTest {
     }
 
     @Test
+    void a_late_response_to_a_probe_does_not_shrink_the_parts() {
+        offer(1, id);
+        part(1, 0, new byte[1]);
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(1, PART));
+    }
+
+    @Test
     void a_part_that_is_merely_slow_is_not_requested_again() {
         offer(1, id);
         pass(receiver.dueNanos() - now);
