@@ -158,6 +158,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         if (due > 0) {
             tickedNanos += due * tickNanos;
             loop.pass(Math.min(due, ticksPerTurnMax), nowNanos);
+            loop.probeLinks();
         }
         if (nowNanos - sweptNanos >= SWEEP_NANOS) {
             sweptNanos = nowNanos;
@@ -167,7 +168,6 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
 
     private void sweep(long nowNanos) {
         loop.sweep(nowNanos);
-        loop.probeLinks();
         seedCheck.sweep(replica.register().isMember(replica.self()), nowNanos);
         seeds.sweep(members.isMissingSome(), nowNanos);
         isolationDetector.sweep(loop.lastFrameNanos());
