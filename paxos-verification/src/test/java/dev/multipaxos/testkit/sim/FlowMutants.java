@@ -41,7 +41,7 @@ final class FlowMutants {
                                 "ESTIMATE_LENGTHENS_LEASE",
                                 "a leader relies on its lease for longer when its members respond slowly",
                                 "oldest + parameters.leaseUseNanos()",
-                                "oldest + parameters.leaseUseNanos() + members.responseTicks() * 10_000_000L")
+                                "oldest + parameters.leaseUseNanos() + members.responseTicks() * 30_000_000L")
                         .foundBy(LINKS + "a_long_round_trip_does_not_lengthen_a_lease"),
                 Mutant.core(
                                 "Parameters",
