@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.server;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -90,7 +91,7 @@ class PeerConnectionsTest implements Transport.Receiver {
         connect();
         send(length);
         loop.runFor(ofSeconds(1));
-        MemorySocket socket = sockets.get(length == LONG ? Frame.LONG_HELLO : Frame.HELLO);
+        MemorySocket socket = requireNonNull(sockets.get(length == LONG ? Frame.LONG_HELLO : Frame.HELLO));
         socket.stall();
         send(length);
         return socket;
