@@ -2,8 +2,10 @@ package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.core.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,8 +25,8 @@ class ElectionEfficiencyTest {
             cluster.nodes().forEach(process -> process.fsyncMicros = cluster.random.nextLong(5 * MILLI, 50 * MILLI));
             cluster.start();
             cluster.pass(SECOND);
-            ResourceProcess leader = cluster.node(cluster.leader());
-            if (cluster.elections() > 1 || leader.replica(0).ballot().round() > 1) {
+            Replica leader = requireNonNull(cluster.node(cluster.leader()).replica(0));
+            if (cluster.elections() > 1 || leader.ballot().round() > 1) {
                 contested.add(seed);
             }
             cluster.close();
