@@ -10,8 +10,6 @@ final class ByteWindow {
     /** The limit never falls below this size. */
     static final int BYTES_MIN = 16 << 10;
 
-    private static final int INITIAL_BYTES = 1 << 20;
-
     /** The target is this time plus one and a half latencies. */
     private static final long SLACK_NANOS = 150_000_000;
 
@@ -27,11 +25,17 @@ final class ByteWindow {
      */
     private static final int SLOWER_DELIVERIES = 4;
 
-    private long bytesMax = INITIAL_BYTES;
+    private final int initialBytes;
+    private long bytesMax;
     private long fastestNanos = Long.MAX_VALUE;
     private long latencyNanos;
     private int slowerCount; // the number of those deliveries so far
     private long slowerNanos; // the time of the fastest delivery since the first of them
+
+    ByteWindow(int initialBytes) {
+        this.initialBytes = initialBytes;
+        this.bytesMax = initialBytes;
+    }
 
     /**
      * Adjusts the limit after a delivery.
@@ -87,7 +91,7 @@ final class ByteWindow {
 
     /** Forgets the measurements, because the pipeline now takes another path. */
     void reset() {
-        bytesMax = INITIAL_BYTES;
+        bytesMax = initialBytes;
         fastestNanos = Long.MAX_VALUE;
         latencyNanos = 0;
         slowerCount = 0;

@@ -14,6 +14,9 @@ final class ForwardPacer {
     /** A flight ends at this size, so that the time of the first flight is the latency of the link. */
     static final int FLIGHT_BYTES = 16 << 10;
 
+    /** The first forwards must not queue for long in front of this node's votes and its responses to probes. */
+    private static final int INITIAL_BYTES = 64 << 10;
+
     /** The flight of an expired call is given up after this multiple of the time at which it is overdue. */
     private static final int EXPIRED_PATIENCE = 4;
 
@@ -24,7 +27,7 @@ final class ForwardPacer {
      */
     private record Flight(ProposeCall<?> last, long sentNanos, long bytes, long bytesAhead) {}
 
-    private final ByteWindow window = new ByteWindow();
+    private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
     private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
     private long bytes;
     private boolean isUsed;

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
  * <p>The pacer affects only liveness, and always permits a slot if none is pending. Owned by the event loop.
  */
 final class LogPacer {
+    private static final int INITIAL_BYTES = 1 << 20;
     private static final int INITIAL_COMMANDS = 1_024;
     private static final int COMMANDS_MIN = 2;
     private static final int COMMANDS_MAX = 1 << 28;
@@ -48,7 +49,7 @@ final class LogPacer {
      */
     private record Slot(long number, long proposedNanos, int commands, int bytes, long bytesAhead) {}
 
-    private final ByteWindow window = new ByteWindow();
+    private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
     private final ArrayDeque<Slot> pending = new ArrayDeque<>(0);
     private int commands;
     private long bytes;
