@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param chosenUpTo the last slot of the chosen (committed) prefix on this host
  * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
  * @param slotsPerSecond the number of slots chosen in the last second
- * @param executing how long the state machine has been continuously busy; zero if it is idle
+ * @param executing how long the state machine has been busy without finishing a command; zero if it is idle
  * @param failure the error that stopped the group, or null if it has not failed
  * @param replicas the number of replicas, including witnesses; if the group is moving, the number before the move
  * @param wantedReplicas the number of replicas that the group should have. If the group has fewer, it grows as soon as
@@ -53,7 +53,7 @@ public record GroupStatus(
      * @param chosenUpTo the last slot of the chosen prefix on this host
      * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
      * @param slotsPerSecond the number of slots chosen in the last second
-     * @param executing how long the state machine has been continuously busy
+     * @param executing how long the state machine has been busy without finishing a command
      * @param failure the error that stopped the group, or null
      */
     public GroupStatus(

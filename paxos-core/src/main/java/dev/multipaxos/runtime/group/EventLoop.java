@@ -289,7 +289,9 @@ public final class EventLoop {
         }
         parts.founding().ask(nowNanos);
         long finished = parts.apply().finishedUpTo();
-        execution.update(finished, replica.isRebuilding() ? finished : replica.chosenUpTo(), nowNanos);
+        boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
+        long progress = finished + monitors.fitness().finishedCommands(nowNanos);
+        execution.update(progress, isWaiting, nowNanos);
         leadership.publish();
     }
 

@@ -74,9 +74,9 @@ final class RunningGroup {
         parts.leaderFitness().prefer(owner.entry().preferred() == owner.own().host());
     }
 
-    /** {@return how long the state machine has been running without returning} Any thread may call this. */
+    /** {@return how long the state machine has been running without finishing a command} Any thread may call this. */
     long executingNanos(long nowNanos) {
-        return work.executingNanos(nowNanos);
+        return Math.min(work.executingNanos(nowNanos), parts.fitnessReports().sinceProgressNanos(nowNanos));
     }
 
     // ---- events

@@ -24,6 +24,7 @@ final class ApplyGauge {
     private final LagTracker lag = new LagTracker();
 
     private long executed;
+    private long sampledCommands;
     private boolean isStalled; // Whether a slot has been waiting since the last update.
     private long stallNanos;
     private volatile long lagNanos;
@@ -54,13 +55,15 @@ final class ApplyGauge {
     void update(double processShare, long nowNanos) {
         long finished = executedUpTo.getAsLong();
         boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
-        if (isWaiting && isStalled && finished == executed) {
+        long commands = timer.sampleCommands(nowNanos);
+        if (isWaiting && isStalled && finished == executed && commands == sampledCommands) {
             stallNanos += Math.min(nowNanos - updatedNanos, rules.periodNanos());
         } else { // A host may take its first sample long after the slot began.
             stallNanos = isWaiting ? Math.min(timer.executingNanos(nowNanos), 2 * rules.periodNanos()) : 0;
         }
         isStalled = isWaiting;
         executed = finished;
+        sampledCommands = commands;
         updatedNanos = nowNanos;
         lagNanos = lag.update(replica.knownUpTo(), finished, nowNanos);
         if (nowNanos - windowNanos >= rules.windowNanos() - rules.periodNanos()) {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Measures how long the state machine takes to apply commands. All members apply the same commands, so their times are
  * comparable. The time to deliver results is left out, because it includes the application's callbacks, which mostly
  * run on the leader. That takes two clock reads per command, and is skipped while commands are too cheap to matter.
+ * The totals also advance within a long slot, so that a slow state machine can be told from one that hangs.
  *
  * <p>Owned by the apply thread. Any thread may read the totals.
  */
@@ -24,6 +25,9 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     /** After a slot of expensive commands, each command is timed for this many slots. */
     private static final int EXACT_SLOTS = 16;
 
+    /** Within a slot, the totals advance with the first command that ends this long after their last advance. */
+    private static final long ADVANCE_NANOS = 50_000_000;
+
     /** The slowest slot is remembered for this multiple of its duration. */
     private static final int REMEMBERED = 3;
 
@@ -33,9 +37,16 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     private int exactSlots;
     private int slotCommands;
     private long deliveryNanos;
+    private long begunNanos;
+
+    // The part of the current slot that the totals already contain.
+    private int countedCommands;
+    private long countedNanos;
 
     private volatile @Nullable LongAdder processNanos;
-    private volatile long startedNanos; // 0 between slots
+    private volatile long advancedNanos; // when the slot began or the totals last advanced; 0 between slots
+    private volatile long endedNanos; // when the last slot ended; 0 before the first
+    private volatile boolean isSlotLong; // set by the event loop, because cheap commands read no clock
     private volatile long totalNanos;
     private volatile long totalCommands;
     private volatile long slowestNanos;
@@ -52,43 +63,61 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     }
 
     @Override
-    @SuppressWarnings({"NonAtomicVolatileUpdate", "ReferenceEquality"}) // Only the apply thread writes.
+    @SuppressWarnings("ReferenceEquality")
     public void execute(long slot, Value value, ResultSink resultSink) {
         if (sink != resultSink) { // Storing a reference costs GC work.
             sink = resultSink;
         }
         slotCommands = 0;
         deliveryNanos = 0;
-        long begunNanos = time.nanoTime();
-        startedNanos = begunNanos | 1;
+        countedCommands = 0;
+        countedNanos = 0;
+        begunNanos = time.nanoTime();
+        advancedNanos = begunNanos | 1;
         execution.execute(slot, value, this);
         long endNanos = time.nanoTime();
-        startedNanos = 0;
+        endedNanos = endNanos | 1;
+        advancedNanos = 0;
+        if (isSlotLong) {
+            isSlotLong = false;
+        }
 
         int commands = Math.max(1, slotCommands);
         long nanos = endNanos - begunNanos - deliveryNanos;
         exactSlots = endNanos - begunNanos >= commands * CHEAP_NANOS ? EXACT_SLOTS : Math.max(0, exactSlots - 1);
-        totalNanos += nanos;
-        totalCommands += commands;
+        advance(commands, nanos);
         if (nanos > slowestSlotNanos(endNanos)) {
             slowestEndNanos = endNanos;
             slowestNanos = nanos;
         }
+    }
+
+    /** Updates the totals, given the commands and the time of the current slot so far. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
+    private void advance(int commands, long nanos) {
+        totalNanos += nanos - countedNanos;
+        totalCommands += commands - countedCommands;
         LongAdder total = processNanos;
         if (total != null && nanos >= commands * CHEAP_NANOS) {
-            total.add(nanos);
+            total.add(nanos - countedNanos);
         }
+        countedCommands = commands;
+        countedNanos = nanos;
     }
 
     @Override
     public void ended(CommandReader command, Status status, Bytes answer) {
         slotCommands++;
-        if (exactSlots == 0) {
+        if (exactSlots == 0 && !isSlotLong) {
             sink.ended(command, status, answer);
         } else {
-            long begunNanos = time.nanoTime();
+            long endNanos = time.nanoTime();
+            if (endNanos - advancedNanos >= ADVANCE_NANOS) {
+                advance(slotCommands, endNanos - begunNanos - deliveryNanos);
+                advancedNanos = endNanos | 1;
+            }
             sink.ended(command, status, answer);
-            deliveryNanos += time.nanoTime() - begunNanos;
+            deliveryNanos += time.nanoTime() - endNanos;
         }
     }
 
@@ -100,10 +129,25 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         return totalCommands;
     }
 
-    /** {@return how long the current slot has been executing; 0 between slots} */
+    /** Returns {@link #totalCommands}, and makes sure that the total advances within the current slot if it is long. */
+    long sampleCommands(long nowNanos) {
+        if (executingNanos(nowNanos) >= ADVANCE_NANOS) {
+            isSlotLong = true;
+        }
+        return totalCommands;
+    }
+
+    /** {@return how long the current slot has been executing without advancing the totals; 0 between slots} */
     long executingNanos(long nowNanos) {
-        long started = startedNanos;
-        return started == 0 ? 0 : Math.max(0, nowNanos - started);
+        long advanced = advancedNanos;
+        return advanced == 0 ? 0 : Math.max(0, nowNanos - advanced);
+    }
+
+    /** {@return the time since a slot began or ended, or the totals advanced; Long.MAX_VALUE before the first slot} */
+    long sinceProgressNanos(long nowNanos) {
+        long advanced = advancedNanos;
+        long last = advanced == 0 ? endedNanos : advanced;
+        return last == 0 ? Long.MAX_VALUE : Math.max(0, nowNanos - last);
     }
 
     /** {@return the duration of the slowest recent slot} */

@@ -121,6 +121,15 @@ public final class FitnessReports {
         return gauge.lagNanos();
     }
 
+    /** {@return the time since the state machine last made progress} Any thread may call this. */
+    public long sinceProgressNanos(long nowNanos) {
+        return parts.timer().sinceProgressNanos(nowNanos);
+    }
+
+    long finishedCommands(long nowNanos) {
+        return parts.timer().sampleCommands(nowNanos);
+    }
+
     boolean isHeavy() {
         return gauge.isHeavy();
     }

@@ -137,7 +137,7 @@ public final class SlowdownDetector {
         findings.values().removeIf(finding -> now - finding.untilNanos() > 0);
         List<Slowdown> visible = new ArrayList<>();
         for (Finding finding : findings.values()) {
-            if (now - finding.fromNanos() >= 0) {
+            if (now - finding.fromNanos() >= 0 && !isHiddenByHang(finding.slowdown())) {
                 visible.add(finding.slowdown());
             }
         }
@@ -152,6 +152,16 @@ public final class SlowdownDetector {
             }
         });
         view = new View(List.copyOf(visible), lags);
+    }
+
+    private boolean isHiddenByHang(Slowdown slowdown) {
+        return slowdown.cause() == Cause.APPLY_SLOW && isDue(slowdown.member(), Cause.APPLY_HANGS);
+    }
+
+    /** {@return whether a finding has lasted long enough to be reported} */
+    private boolean isDue(int member, Cause cause) {
+        Finding finding = findings.get(new Key(member, cause));
+        return finding != null && nowNanos - finding.fromNanos() >= 0;
     }
 
     private void add(Slowdown slowdown, int afterWindows, long forNanos) {
@@ -171,9 +181,9 @@ public final class SlowdownDetector {
         List<Candidate> applying = all.stream().filter(this::hasStateMachine).toList();
         if (applying.stream().anyMatch(other -> rules.applyHangs(one, other))) {
             add(SlowdownText.hang(reports, Cause.APPLY_HANGS, one), HANG_WINDOWS - 1, 0);
-        } else {
-            compare(Cause.APPLY_SLOW, one, applying, FitnessRules::appliesSlower);
         }
+        // Each command of a very slow state machine begins to look like a hang, which must not interrupt this finding.
+        compare(Cause.APPLY_SLOW, one, applying, FitnessRules::appliesSlower);
     }
 
     private boolean hasStateMachine(Candidate one) {
@@ -184,7 +194,15 @@ public final class SlowdownDetector {
         all.stream()
                 .filter(other -> isWorse.test(one, other))
                 .findFirst()
-                .ifPresent(other -> add(SlowdownText.worse(reports, cause, one, other), PERSISTENT_WINDOWS, 0));
+                .ifPresent(other -> add(
+                        SlowdownText.worse(reports, cause, one, other),
+                        PERSISTENT_WINDOWS,
+                        lingerNanos(one.member(), cause)));
+    }
+
+    /** A slow state machine shows only under load, so its finding outlasts a short pause, such as a failover. */
+    private long lingerNanos(int member, Cause cause) {
+        return cause == Cause.APPLY_SLOW && isDue(member, cause) ? PERSISTENT_WINDOWS * rules.windowNanos() : 0;
     }
 
     private void checkLink(int peer, DistanceTracker link) {

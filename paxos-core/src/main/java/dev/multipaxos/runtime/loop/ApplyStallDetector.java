@@ -11,9 +11,15 @@ public final class ApplyStallDetector {
     private long executed;
     private volatile long sinceNanos; // 0 if the state machine is idle or making progress
 
-    public void update(long executedUpTo, long chosenUpTo, long nowNanos) {
-        if (executedUpTo != executed || executedUpTo >= chosenUpTo) {
-            executed = executedUpTo;
+    /**
+     * Takes a sample.
+     *
+     * @param progress a count that grows with the finished commands and slots
+     * @param isWaiting whether a chosen slot is not finished
+     */
+    public void update(long progress, boolean isWaiting, long nowNanos) {
+        if (progress != executed || !isWaiting) {
+            executed = progress;
             sinceNanos = 0;
         } else if (sinceNanos == 0) {
             sinceNanos = nowNanos | 1;

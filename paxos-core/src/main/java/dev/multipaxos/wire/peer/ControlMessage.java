@@ -200,7 +200,7 @@ public sealed interface ControlMessage {
         /**
          * The state of the sender's state machine.
          *
-         * @param stallNanos how long a chosen slot has been waiting without any slot being finished
+         * @param stallNanos how long a chosen slot has been waiting without any command being finished
          * @param lagNanos how long the oldest slot that is known to be chosen and is not applied has waited
          * @param commandNanos the recent mean time to apply a command; 0 if unknown
          * @param slowestSlotNanos the time to apply the slowest recent slot
