@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,12 @@ final class ClientQueries {
      */
     private static final long WATCH_NANOS = 5_000_000_000L;
 
+    /**
+     * A member without a leader may be partitioned. It asks for the repetition after this time, and refuses a watch
+     * query that it cannot confirm in twice this time, which is enough for an election.
+     */
+    private static final long LEADERLESS_WATCH_NANOS = 1_000_000_000L;
+
     /** Watch queries have a separate budget. Its size is {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
@@ -70,6 +77,7 @@ final class ClientQueries {
     private final RequestBudget requestBudget;
     private final RequestBudget watching;
     private final IntSupplier knownLeader;
+    private final LongPredicate isBehindPeers;
     private @Nullable BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed;
 
     ClientQueries(
@@ -87,6 +95,7 @@ final class ClientQueries {
         this.apply = parts.apply();
         this.requestBudget = parts.requestBudget();
         this.knownLeader = parts.leader();
+        this.isBehindPeers = parts.isBehindPeers();
         this.watching = new RequestBudget(
                 settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
     }
@@ -166,6 +175,10 @@ final class ClientQueries {
 
         @Override
         public long deadlineNanos() {
+            if (known != 0 && !hasView && (waits || !hasStarted) && knownLeader.getAsInt() == 0) {
+                long patience = Math.min(deadlineNanos, WATCH_NANOS);
+                return deadline - Math.max(0, patience - (waits ? 1 : 2) * LEADERLESS_WATCH_NANOS);
+            }
             // A watch query normally ends after WATCH_NANOS, but its first evaluation on a view gets as much time as
             // any other query.
             return hasView && known != 0 ? deadline + Math.max(0, deadlineNanos - WATCH_NANOS) : deadline;
@@ -181,10 +194,15 @@ final class ClientQueries {
             return terms;
         }
 
-        /** Tells the client that a slow query is still running, so that it does not repeat the query elsewhere. */
+        /**
+         * Refuses a watch that another member would serve better. Tells the client that a slow query is still running,
+         * so that it does not repeat the query elsewhere.
+         */
         @Override
         public void onWaiting(long nowNanos) {
-            if ((hasView || isOnApplyThread) && nowNanos - reportedNanos >= RUNNING_NANOS) {
+            if (known != 0 && (waits || !hasStarted) && isBehindPeers.test(nowNanos)) {
+                refuseWatch();
+            } else if ((hasView || isOnApplyThread) && nowNanos - reportedNanos >= RUNNING_NANOS) {
                 reportedNanos = nowNanos;
                 outbox.sendToClient(connection, ClientMessage.QueryResult.stillRunning(id));
             }
@@ -203,9 +221,19 @@ final class ClientQueries {
             } else if (waits) { // the result has not changed
                 end(Status.UNKNOWN, Bytes.EMPTY);
                 apply.run(() -> execution.watches().remove(topic, this));
-            } else if (over.compareAndSet(false, true)) { // this member cannot confirm the current result
+            } else { // this member cannot confirm the current result
+                refuseWatch();
+            }
+        }
+
+        /** Makes the client move the watch to another member. */
+        private void refuseWatch() {
+            if (over.compareAndSet(false, true)) {
                 leave();
                 outbox.sendToClient(connection, new ClientMessage.NotLeader(id, 0, members.get()));
+                if (waits) {
+                    apply.run(() -> execution.watches().remove(topic, this));
+                }
             }
         }
 

@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,7 +85,8 @@ public final class ClientService {
             CommandAdmission<?> admission,
             RequestBudget requestBudget,
             IntSupplier valueBytesMax,
-            IntSupplier leader) {}
+            IntSupplier leader,
+            LongPredicate isBehindPeers) {}
 
     public ClientService(
             GroupConfig<?, ?> settings,

@@ -49,6 +49,7 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.leadership.PeerProgress;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.GroupConfig;
@@ -273,7 +274,6 @@ public final class GroupAssembly {
                 batchBytes,
                 new Forwarder.Parts(outbox, batcher, requestBudget, check, admission, execution),
                 identity.firstNumber());
-        ClientService clients = clients(batcher);
         snapshots = snapshots(recoveredState);
         DivergenceDetector divergenceDetector = divergenceDetector(wiring);
         featureLevelUpgrade = newFeatureLevelUpgrade();
@@ -283,6 +283,8 @@ public final class GroupAssembly {
                 new FitnessReports.Parts(
                         replica, outbox, handshake, connected, applyTimer, apply::finishedUpTo, storage::writingNanos),
                 clock);
+        ClientService clients =
+                clients(batcher, new PeerProgress(replica, addresses, fitnessReports, clock.nowNanos()));
         leadership = new Leadership(
                 node,
                 new Leadership.Parts(
@@ -652,7 +654,7 @@ public final class GroupAssembly {
                 identity.firstNumber());
     }
 
-    private ClientService clients(Batcher batcher) {
+    private ClientService clients(Batcher batcher, PeerProgress peerProgress) {
         return new ClientService(
                 settings,
                 addresses::members,
@@ -671,7 +673,8 @@ public final class GroupAssembly {
                         admission,
                         requestBudget,
                         this::valueBytesMax,
-                        leaderCalls::leader));
+                        leaderCalls::leader,
+                        peerProgress::isBehind));
     }
 
     private Snapshots snapshots(RecoveredState recoveredState) {

@@ -61,6 +61,20 @@ class ClientWatchTest {
 
     @ParameterizedTest
     @EnumSource
+    void a_watch_does_not_alternate_between_two_near_members_that_cannot_serve_it(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind);
+                Watch watch = watchFirstResult(client)) {
+            client.cluster.isolated.addAll(List.of(1, 2)); // These members win every race in which they take part.
+            client.cluster.state = "changed";
+            client.loop.runFor(ofSeconds(17));
+
+            assertThat(seen).containsExactly("state", "changed");
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
     @Tag("slow")
     void a_watch_continues_after_all_members_were_down_for_an_hour(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind);
@@ -70,6 +84,20 @@ class ClientWatchTest {
             client.cluster.state = "changed";
             ModelCluster.MEMBERS.forEach(client.cluster::start);
             client.loop.runFor(ofSeconds(3));
+
+            assertThat(seen).containsExactly("state", "changed");
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @Test
+    void a_watch_does_not_return_to_a_failed_member_through_another_address() {
+        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT);
+                Watch watch = watchFirstResult(client)) {
+            client.network.listeners.put(2, client.network.listeners.get(1)); // Acts as a load balancer.
+            client.cluster.isolated.add(1);
+            client.cluster.state = "changed";
+            client.loop.runFor(ofSeconds(12));
 
             assertThat(seen).containsExactly("state", "changed");
             assertThat(watch.ended()).isNotDone();

@@ -48,6 +48,11 @@ class CostlyMachine implements StateMachine<Bytes, Long> {
     }
 
     @Override
+    public Long query(Bytes query) {
+        return count;
+    }
+
+    @Override
     public Snapshot snapshot() {
         long captured = count;
         return out -> {

@@ -49,10 +49,15 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         this.connector = connector;
         this.runtime = runtime;
         this.leader = new ServerLink(connector, runtime, new LeaderEvents(), ServerLink.Choice.LEADER);
-        this.nearest = new ServerLink(connector, runtime, new NearestEvents(), new NearestMemberSelector(connector));
+        this.nearest = new ServerLink(
+                connector, runtime, new NearestEvents(), new NearestMemberSelector(connector, this::nearestMember));
         this.nearest.pairWith(leader);
         this.membershipCalls = new MembersCalls(leader);
         this.calls = new GroupClient(this, connector);
+    }
+
+    private int nearestMember() {
+        return nearest.node();
     }
 
     @Override

@@ -14,33 +14,97 @@ import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to all members in parallel and selects the first member that completes the handshake. Owned by one event
- * loop.
+ * Connects to all members in parallel and selects the first member that completes the handshake. Members that have
+ * recently failed do not take part. Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class NearestMemberSelector implements ServerLink.Choice {
 
+    /**
+     * How long the servers that have failed stay out of the races. Otherwise two near members that cannot serve reads
+     * would win in turn, and the client would never try a farther member.
+     */
+    private static final long LEFT_OUT_NANOS = 10_000_000_000L;
+
     private final ClientSettings settings;
     private final Connector connector;
+    private final IntSupplier lastMember;
 
-    NearestMemberSelector(Connector connector) {
+    // A load balancer hides which member is behind an address, so both addresses and members are left out.
+    private final Set<HostPort> leftOutAddresses = new HashSet<>();
+    private final Set<Integer> leftOutMembers = new HashSet<>();
+    private long leftOutNanos;
+    private @Nullable HostPort selected;
+
+    /** Creates the selector. {@code lastMember} supplies the member that was connected last, or 0. */
+    NearestMemberSelector(Connector connector, IntSupplier lastMember) {
         this.settings = connector.settings();
         this.connector = connector;
+        this.lastMember = lastMember;
     }
 
     @Override
     public void choose(Servers servers, Consumer<Target> chosen) {
         List<HostPort> candidates = servers.candidates();
+        updateLeftOut(servers, candidates);
+        Consumer<Target> select = target -> {
+            selected = target.address();
+            chosen.accept(target);
+        };
         if (candidates.size() < 2) {
-            chosen.accept(servers.target(servers.choose()));
+            select.accept(servers.target(servers.choose()));
         } else {
-            new Race(servers, candidates.size(), chosen).start(candidates);
+            List<HostPort> runners = candidates.stream()
+                    .filter(server -> !isLeftOut(servers, server))
+                    .toList();
+            new Race(servers, runners.size(), select).start(runners);
         }
+    }
+
+    /** Leaves out the last selection if it has failed. Starts over if no candidate would remain. */
+    private void updateLeftOut(Servers servers, List<HostPort> candidates) {
+        long now = connector.nanoTime();
+        if (now - leftOutNanos > LEFT_OUT_NANOS) {
+            admitAll();
+        }
+        if (selected != null && !candidates.contains(selected)) {
+            leftOutAddresses.add(selected);
+            if (lastMember.getAsInt() != 0) {
+                leftOutMembers.add(lastMember.getAsInt());
+            }
+            leftOutNanos = now;
+        }
+        if (candidates.stream().allMatch(server -> isLeftOut(servers, server))) {
+            admitAll();
+        }
+    }
+
+    private void admitAll() {
+        leftOutAddresses.clear();
+        leftOutMembers.clear();
+    }
+
+    private boolean isLeftOut(Servers servers, HostPort server) {
+        return leftOutAddresses.contains(server)
+                || leftOutMembers.contains(servers.target(server).member());
+    }
+
+    /** {@return the next server in round-robin order that is not left out, if there is one} */
+    private HostPort nextInTurn(Servers servers) {
+        HostPort next = servers.choose();
+        for (int left = servers.candidates().size(); left > 1 && isLeftOut(servers, next); left--) {
+            next = servers.choose();
+        }
+        return next;
     }
 
     /**
@@ -101,7 +165,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
 
         private void giveUp() {
             if (!over) {
-                end(servers.choose());
+                end(nextInTurn(servers));
             }
         }
 
@@ -126,7 +190,9 @@ final class NearestMemberSelector implements ServerLink.Choice {
 
             @Override
             public void onAdmitted(ServerConnection connection, Hello.Member member) {
-                if (!over) {
+                if (leftOutMembers.contains(member.from())) {
+                    connection.disconnect();
+                } else if (!over) {
                     end(server);
                 }
             }
