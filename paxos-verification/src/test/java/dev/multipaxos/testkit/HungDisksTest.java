@@ -3,15 +3,28 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
+import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.HealthLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.spi.DurableStorage;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
@@ -20,8 +33,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -33,6 +49,8 @@ import org.slf4j.LoggerFactory;
  */
 @Isolated("pauses the JVM to collect garbage")
 class HungDisksTest {
+    /** No other test uses this id, so it identifies the node's log lines. */
+    private static final int LONE_NODE = 77;
 
     /**
      * A disk that starts to hang when the event loop calls fsync. A hang at an arbitrary moment might block the journal
@@ -158,13 +176,7 @@ class HungDisksTest {
     void a_hung_disk_is_logged_although_the_event_loop_waits_for_it() {
         Logger log = (Logger) LoggerFactory.getLogger(HealthLog.class);
         Queue<String> lines = new ConcurrentLinkedQueue<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                lines.add(event.getFormattedMessage());
-            }
-        };
-        appender.start();
+        AppenderBase<ILoggingEvent> appender = appendingTo(lines);
         log.addAppender(appender);
         try (Cluster cluster = new Cluster(1)) {
             cluster.customizer = (id, builder) -> builder.forceOnLoop(true);
@@ -178,6 +190,99 @@ class HungDisksTest {
         } finally {
             log.detachAppender(appender);
         }
+    }
+
+    /** Moves the node's clock forward, so the result does not depend on how long the test waits. */
+    @Test
+    void the_journal_thread_logs_a_hung_disk_in_place_of_the_loop() throws Exception {
+        Logger log = (Logger) LoggerFactory.getLogger(HealthLog.class);
+        if (!log.isWarnEnabled()) { // The search for planted bugs turns logging off.
+            log.setLevel(Level.WARN);
+        }
+        Queue<String> lines = new ConcurrentLinkedQueue<>();
+        AppenderBase<ILoggingEvent> appender = appendingTo(lines);
+        log.addAppender(appender);
+        AtomicLong skippedNanos = new AtomicLong();
+        Hanging disk = new Hanging(new MemoryStorage());
+        NodeRuntime<Long, Long> node = start(disk.storage(), () -> System.nanoTime() + skippedNanos.get());
+        try {
+            node.group().propose(1L, Duration.ofMinutes(1)).join();
+            disk.isDue = true;
+            while (!disk.hasHung) {
+                CompletableFuture<Long> call = node.group().propose(1L, Duration.ofMinutes(1));
+                Cluster.await(() -> disk.hasHung || call.isDone());
+            }
+
+            // The journal thread checks the health before it expires calls.
+            for (int i = 0; i < 4; i++) {
+                CompletableFuture<Long> call = node.group().propose(1L, Duration.ofSeconds(10));
+                skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
+                Cluster.await(call::isDone);
+            }
+
+            assertThat(lines)
+                    .anyMatch(line -> line.startsWith("node " + LONE_NODE + " is not ready")
+                            && line.contains("a disk write has been in progress"));
+        } finally {
+            disk.disk.release();
+            node.close();
+            log.detachAppender(appender);
+        }
+    }
+
+    /** Starts the only member of a cluster, whose event loop performs every fsync. */
+    private static NodeRuntime<Long, Long> start(DurableStorage storage, LongSupplier nanoTime) throws Exception {
+        TimeSource time = new TimeSource() {
+            @Override
+            public long nanoTime() {
+                return nanoTime.getAsLong();
+            }
+
+            @Override
+            public long currentTimeMillis() {
+                return System.currentTimeMillis();
+            }
+        };
+        NodeRuntime<Long, Long> node = NodeRuntime.open(
+                new NodeSettings<>(
+                        LONE_NODE,
+                        1,
+                        Membership.of(List.of(new Member(LONE_NODE, "lone:1"))),
+                        "lone:1",
+                        storage,
+                        new LocalNetwork(1).transport(LONE_NODE),
+                        Timing.defaults(),
+                        Limits.defaults(),
+                        Retention.defaults(),
+                        0,
+                        true,
+                        false,
+                        new NodeListener() {},
+                        new Counter(),
+                        Codec.int64(),
+                        Codec.int64(),
+                        null,
+                        0),
+                new Wiring() {
+                    @Override
+                    public TimeSource time() {
+                        return time;
+                    }
+                });
+        node.listen();
+        node.run();
+        return node;
+    }
+
+    private static AppenderBase<ILoggingEvent> appendingTo(Queue<String> lines) {
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        return appender;
     }
 
     @Test

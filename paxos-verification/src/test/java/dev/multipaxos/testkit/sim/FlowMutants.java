@@ -9,6 +9,10 @@ final class FlowMutants {
     private static final String FAULTS = "testkit.sim.FaultEfficiencyTest.";
     private static final String MEMBERS = "testkit.sim.SlowMemberEfficiencyTest.";
     private static final String OVERLOAD = "testkit.sim.OverloadEfficiencyTest.";
+    private static final String HEALTH =
+            "testkit.sim.ApplyHealthTest.a_member_reports_and_logs_that_its_own_state_machine_hangs";
+    private static final String PIPE = "transport.netty.server.RelayPipeTest."
+            + "requests_keep_their_sessions_sequence_numbers_and_order_while_the_member_is_congested";
     private static final String RELAYS = "transport.netty.RelayTest.";
 
     private FlowMutants() {}
@@ -81,7 +85,37 @@ final class FlowMutants {
                                 "the leadership moves as often as another member looks better",
                                 "count == 0 || nowNanos - lastNanos >= pauseNanos()",
                                 "true")
-                        .foundBy(MEMBERS + "leadership_does_not_chase_a_slowness_that_keeps_moving"));
+                        .foundBy(MEMBERS + "leadership_does_not_chase_a_slowness_that_keeps_moving"),
+                Mutant.runtime(
+                                "group/EventLoop",
+                                "HEALTH_NEEDS_APPLY_THREAD",
+                                "the apply thread measures its own stall, so health misses a hang",
+                                "execution.update(progress, isWaiting, nowNanos);",
+                                "parts.apply().runBeforeNext(() -> execution.update(progress, isWaiting, nowNanos));")
+                        .foundBy(HEALTH),
+                Mutant.runtime(
+                                "node/NodeLoop",
+                                "HEALTH_LOG_NEEDS_APPLY_THREAD",
+                                "the health log gets its data from the apply thread, so a hang is not logged",
+                                "() -> group.status().health()",
+                                """
+                                new java.util.function.Supplier<dev.multipaxos.NodeHealth>() {
+                                    private volatile dev.multipaxos.NodeHealth last;
+
+                                    public dev.multipaxos.NodeHealth get() {
+                                        parts.apply().run(() -> last = group.status().health());
+                                        return last == null ? group.status().health() : last;
+                                    }
+                                }
+                                """)
+                        .foundBy(HEALTH),
+                Mutant.runtime(
+                                "node/NodeLoop",
+                                "HEALTH_LOG_NEEDS_LOOP",
+                                "only the event loop writes the health log, so a disk that blocks it is not logged",
+                                "loop.runWhileBlocked(health::logIfDue);",
+                                "")
+                        .foundBy("testkit.HungDisksTest.the_journal_thread_logs_a_hung_disk_in_place_of_the_loop"));
     }
 
     static List<Mutant> overload() {
@@ -102,6 +136,14 @@ final class FlowMutants {
                                 "if (false) {\n            call.holdUntil(")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
+                Mutant.netty(
+                                "client/CommandCalls",
+                                "CLIENT_RETRY_IS_OVERLOADED",
+                                "a client reports a refused retry as overloaded although the first copy is in the log",
+                                "wasOverloaded = true;\n                if (onlyTry) {",
+                                "wasOverloaded = true;\n                if (true) {")
+                        .foundBy("transport.netty.OverloadedRetryTest."
+                                + "a_command_whose_first_copy_is_in_the_log_outlasts_the_refusal_of_its_retry"),
                 Mutant.runtime(
                                 "calls/OverloadDetector",
                                 "BURST_IS_OVERLOAD",
@@ -113,6 +155,26 @@ final class FlowMutants {
 
     static List<Mutant> relays() {
         return List.of(
+                Mutant.netty(
+                                "server/RelayPipe",
+                                "RELAY_REORDERS",
+                                "a relay postpones a request during congestion, and later requests overtake it",
+                                "idleIntervals = 0;",
+                                """
+                                idleIntervals = 0;
+                                if (!other.isWritable()) {
+                                    other.eventLoop().schedule(() -> other.writeAndFlush(bytes), 1, TimeUnit.SECONDS);
+                                    return;
+                                }
+                                """)
+                        .foundBy(PIPE),
+                Mutant.netty(
+                                "server/RelayPipe",
+                                "RELAY_ALTERS_REQUESTS",
+                                "a relay changes the bytes that carry a request's session and sequence number",
+                                "other.writeAndFlush(bytes)",
+                                "other.writeAndFlush(((io.netty.buffer.ByteBuf) bytes).setLong(5, 1).setLong(13, 1))")
+                        .foundBy(PIPE),
                 Mutant.netty(
                                 "server/InboundConnections",
                                 "RELAY_HIDES_CALLER",
