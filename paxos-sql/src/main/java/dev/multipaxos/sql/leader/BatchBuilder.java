@@ -46,6 +46,7 @@ final class BatchBuilder {
 
     private final Path directory;
     private final Timeouts timeouts;
+    private final BatchLimits limits;
     private final LockQueue queue;
     private final BooleanSupplier preempted;
     private final LongFunction<CompletableFuture<Boolean>> isLastBatch;
@@ -66,12 +67,14 @@ final class BatchBuilder {
     BatchBuilder(
             Path directory,
             Timeouts timeouts,
+            BatchLimits limits,
             LockQueue queue,
             BooleanSupplier preempted,
             LongFunction<CompletableFuture<Boolean>> isLastBatch,
             Consumer<OpenBatch> complete) {
         this.directory = directory;
         this.timeouts = timeouts;
+        this.limits = limits;
         this.queue = queue;
         this.preempted = preempted;
         this.isLastBatch = isLastBatch;
@@ -200,7 +203,7 @@ final class BatchBuilder {
             workspace = new Workspace(file);
         }
         if (batch == null) {
-            batch = new OpenBatch(workspace, directory, transaction);
+            batch = new OpenBatch(workspace, directory, limits, transaction);
         }
         OpenBatch open = batch;
         Write first = transaction.first;

@@ -33,17 +33,21 @@ final class BatchProposer {
 
     private final Cluster cluster;
     private final String engine;
+    private final BatchLimits limits;
 
-    BatchProposer(Cluster cluster, String engine) {
+    BatchProposer(Cluster cluster, String engine, BatchLimits limits) {
         this.cluster = cluster;
         this.engine = engine;
+        this.limits = limits;
     }
 
     /** {@return a future that completes when the transactions have their responses} */
     CompletableFuture<?> propose(OpenBatch batch) {
+        long proposedNanos = System.nanoTime();
+        long bytes = batch.log.size();
         // Applying a batch takes about as long as executing it did, so extend the deadline by a multiple of the
         // execution time.
-        Duration deadline = cluster.link().callDeadline().plusNanos(4 * (System.nanoTime() - batch.startNanos));
+        Duration deadline = cluster.link().callDeadline().plusNanos(4 * (proposedNanos - batch.startNanos));
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         Runnable send = () -> {
             try (EffectLog log = batch.log) {
@@ -60,10 +64,13 @@ final class BatchProposer {
             }
         };
         CompletableFuture<?> done = answer.handle((result, failure) -> {
+            if (result != null && result.hasCommitted()) {
+                limits.onCommitted(bytes, System.nanoTime() - proposedNanos);
+            }
             respond(batch, result, failure);
             return true;
         });
-        if (batch.log.size() <= chunkBytes()) {
+        if (bytes <= chunkBytes()) {
             send.run();
         } else {
             Thread thread = new Thread(send, "paxos-sql-chunks");

@@ -21,16 +21,11 @@ import java.util.concurrent.TimeUnit;
  * Sequencer}.
  */
 final class OpenBatch {
-    /** How long further transactions may join a batch after its first transaction has asked to commit. */
-    private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
     /**
-     * How long the batch's other transactions may keep running after its first transaction has asked to commit. One
-     * that is still running then is suspended: it is rolled back, and replayed in the next batch.
+     * How long the batch's other transactions may keep running after the time for joining has ended. One that is still
+     * running then is suspended: it is rolled back, and replayed in the next batch.
      */
-    private static final long SHARE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-    private static final int JOIN_BYTES = 256 << 10;
+    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(80);
 
     /** The last step of a transaction, with the response that it gets once the batch is chosen. */
     record Finished(Step step, Response response) {}
@@ -41,6 +36,8 @@ final class OpenBatch {
     final long startNanos = System.nanoTime();
 
     private final Workspace workspace;
+    private final long joinNanos;
+    private final long joinBytes;
     private final boolean foreignKeysOff;
     private final Set<Long> callers = new HashSet<>();
     private long firstFinishNanos;
@@ -48,8 +45,10 @@ final class OpenBatch {
     private String sequences;
     private boolean shipsSequences;
 
-    OpenBatch(Workspace workspace, Path directory, Transaction first) throws SQLException {
+    OpenBatch(Workspace workspace, Path directory, BatchLimits limits, Transaction first) throws SQLException {
         this.workspace = workspace;
+        this.joinNanos = limits.joinNanos();
+        this.joinBytes = limits.joinBytes();
         this.foreignKeysOff = first.first.getSettings().getForeignKeysOff();
         this.base = workspace.begin(foreignKeysOff, first.changesSchema());
         this.log = new EffectLog(directory);
@@ -72,13 +71,13 @@ final class OpenBatch {
                 && !next.first.hasMigration()
                 && next.first.getSettings().getForeignKeysOff() == foreignKeysOff
                 && !callers.contains(next.caller())
-                && log.size() < JOIN_BYTES
-                && System.nanoTime() - firstFinishNanos < JOIN_NANOS;
+                && log.size() < joinBytes
+                && System.nanoTime() - firstFinishNanos < joinNanos;
     }
 
     /** {@return whether transactions have waited too long for this batch to be proposed} */
     boolean isOverdue() {
-        return !finished.isEmpty() && System.nanoTime() - firstFinishNanos > SHARE_NANOS;
+        return !finished.isEmpty() && System.nanoTime() - firstFinishNanos > joinNanos + GRACE_NANOS;
     }
 
     /**

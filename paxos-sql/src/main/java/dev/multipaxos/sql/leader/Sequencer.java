@@ -54,6 +54,7 @@ public final class Sequencer implements AutoCloseable {
     private final ReentrantLock mutex = new ReentrantLock();
     private final ConcurrentLinkedQueue<Step> inbox = new ConcurrentLinkedQueue<>();
     private final Thread thread = new Thread(this::run, "paxos-sql-leader");
+    private final BatchLimits limits = new BatchLimits();
     private final LockQueue queue;
     private final BatchBuilder builder;
 
@@ -73,7 +74,8 @@ public final class Sequencer implements AutoCloseable {
 
     public Sequencer(Path directory, Timeouts timeouts) {
         queue = new LockQueue(timeouts);
-        builder = new BatchBuilder(directory, timeouts, queue, this::mustYield, this::isLastBatch, this::propose);
+        builder =
+                new BatchBuilder(directory, timeouts, limits, queue, this::mustYield, this::isLastBatch, this::propose);
         thread.setDaemon(true);
     }
 
@@ -237,7 +239,8 @@ public final class Sequencer implements AutoCloseable {
     private void propose(OpenBatch batch) {
         BatchProposer proposer = new BatchProposer(
                 Objects.requireNonNull(cluster),
-                Objects.requireNonNull(database).engine());
+                Objects.requireNonNull(database).engine(),
+                limits);
         if (!batch.finished.get(0).step().proposedByCaller) {
             await(proposer.propose(batch));
         } else if (proposer.handOver(batch)) {
