@@ -10,7 +10,6 @@ import java.util.Map;
 
 /** The scenarios of the {@link Links} measurement on one cluster. The benchmark's README describes each of them. */
 final class LinkScenarios {
-    static final int MEGABITS = 100;
     static final int SMALL_BYTES = 128;
     private static final int BULK_BYTES = 4_096;
     private static final int REGIONS_RTT_MILLIS = 80;
@@ -21,17 +20,20 @@ final class LinkScenarios {
 
     private final Cluster cluster;
     private final Network network;
+    private final double megabits;
     private final double shareSeconds;
     private LinkLoad load;
+    private boolean isWarmingUp = true;
 
     @FunctionalInterface
     private interface Fault {
         void inject(int leader) throws Exception;
     }
 
-    LinkScenarios(Cluster cluster, double shareSeconds) {
+    LinkScenarios(Cluster cluster, double megabits, double shareSeconds) {
         this.cluster = cluster;
         this.network = cluster.network;
+        this.megabits = megabits;
         this.shareSeconds = shareSeconds;
     }
 
@@ -62,13 +64,13 @@ final class LinkScenarios {
     }
 
     /** Returns the rate of a link. With many groups, all replicas lead, and three links carry the load of one. */
-    private double megabits() {
-        return cluster.env.number("groups", 0) > 0 ? (double) MEGABITS / Env.REPLICAS : MEGABITS;
+    private double linkMegabits() {
+        return cluster.env.number("groups", 0) > 0 ? megabits / Env.REPLICAS : megabits;
     }
 
     /** Starts the cluster on the links of its first scenario, and warms it up. */
     void start(String first, double warmUpSeconds) throws Exception {
-        network.shape(rttMillis(first), megabits());
+        network.shape(rttMillis(first), linkMegabits());
         cluster.start(90);
         load = new LinkLoad(cluster.loader);
         fillLinks(rttMillis(first));
@@ -81,7 +83,7 @@ final class LinkScenarios {
         if (!kind(name).equals("share")) {
             load.end();
         }
-        network.shape(rttMillis, megabits());
+        network.shape(rttMillis, linkMegabits());
         long term = cluster.term();
         switch (kind(name)) {
             case "share" -> share(rttMillis, row);
@@ -99,6 +101,7 @@ final class LinkScenarios {
             case "hunglinks" -> pause(network::isolate, SMALL_BYTES, row);
             default -> throw new IllegalArgumentException(name);
         }
+        isWarmingUp = false;
         network.heal();
         for (int id = 0; id < Env.REPLICAS; id++) {
             Files.deleteIfExists(cluster.hungDisk(id));
@@ -109,19 +112,28 @@ final class LinkScenarios {
 
     /** Keeps twice as many bytes outstanding as the link carries in a round trip. */
     private void fillLinks(int rttMillis) throws Exception {
-        load.begin("w" + 2 * MEGABITS * 125 * rttMillis / BULK_BYTES, BULK_BYTES);
+        load.begin("w" + (int) (2 * megabits * 125 * rttMillis / BULK_BYTES), BULK_BYTES);
     }
 
     private void share(int rttMillis, Map<String, String> row) throws Exception {
-        fillLinks(rttMillis);
+        if (!isWarmingUp) { // Otherwise the load continues. A new one would not count the old one's responses.
+            fillLinks(rttMillis);
+        }
         load.after(2);
+        ThreadTimes threadsBefore = new ThreadTimes(cluster.replicas);
+        double machineBefore = Proc.machineCpuSeconds();
+        double replicasBefore = cluster.replicaCpu();
+        double clientBefore = cluster.loader.cpuSeconds();
+        load.after(0); // The responses and the bytes must be counted from the same moment.
         long before = network.bytes();
-        double cpuBefore = Proc.machineCpuSeconds();
         Map<String, String> result = load.after(shareSeconds);
         double sent = network.bytes() - before;
         row.putAll(result);
-        put(row, "machinecpu", (Proc.machineCpuSeconds() - cpuBefore) / shareSeconds);
-        put(row, "share", number(result, "ops") * BULK_BYTES * 8 / (MEGABITS * 1e6));
+        put(row, "machinecpu", (Proc.machineCpuSeconds() - machineBefore) / shareSeconds);
+        put(row, "cpu", (cluster.replicaCpu() - replicasBefore) / shareSeconds);
+        put(row, "clientcpu", (cluster.loader.cpuSeconds() - clientBefore) / shareSeconds);
+        new ThreadTimes(cluster.replicas).putSince(threadsBefore, number(result, "n"), row);
+        put(row, "share", number(result, "ops") * BULK_BYTES * 8 / (megabits * 1e6));
         put(row, "amplification", sent / (Env.REPLICAS - 1) / (number(result, "n") * BULK_BYTES));
     }
 
@@ -224,8 +236,8 @@ final class LinkScenarios {
 
     private void moveAway(int replica) throws Exception {
         network.shape(replica, Network.CLIENT, 200, 0);
-        network.shape(replica, next(replica), 200, MEGABITS);
-        network.shape(replica, next(next(replica)), 200, MEGABITS);
+        network.shape(replica, next(replica), 200, megabits);
+        network.shape(replica, next(next(replica)), 200, megabits);
     }
 
     /** Compares the throughput and the latency 15 s after a fault with those before the fault. */

@@ -42,8 +42,17 @@ final class Links extends Measurement {
             "hunglinks",
             "far");
 
+    /**
+     * The default warm-up of a cluster that starts with {@code share80}. In a complete run, the earlier scenarios warm
+     * up the JVMs for that scenario. Until then, the JIT compilers use about half of the CPU time.
+     */
+    private static final double SHARE80_WARM_UP_SECONDS = 25;
+
+    private final double megabits;
+
     Links(Settings settings, Results results) {
         super(settings, results);
+        this.megabits = settings.number("megabits", 100);
     }
 
     /** Returns the selected scenarios. A variant with options runs only the scenarios at 80 ms by default. */
@@ -82,12 +91,14 @@ final class Links extends Measurement {
     }
 
     private void measureUntilFailure(Cluster cluster, List<String> remaining, int round) throws Exception {
-        LinkScenarios scenarios = new LinkScenarios(cluster, settings.number("measure", 10));
+        LinkScenarios scenarios = new LinkScenarios(cluster, megabits, settings.number("measure", 10));
         remaining.removeIf(name -> !scenarios.applies(name));
         if (remaining.isEmpty()) {
             return;
         }
-        scenarios.start(remaining.get(0), warmUpSeconds(cluster));
+        String first = remaining.get(0);
+        double leastSeconds = first.equals("share80") ? settings.number("warmup", SHARE80_WARM_UP_SECONDS) : 0;
+        scenarios.start(first, Math.max(leastSeconds, warmUpSeconds(cluster)));
         while (!remaining.isEmpty()) {
             String name = remaining.remove(0);
             Map<String, String> row = row(cluster, name, round);
@@ -113,7 +124,7 @@ final class Links extends Measurement {
         List<Proc> ends = new ArrayList<>();
         try (Network network = new Network(settings.log(TCP))) {
             for (int node = 0; node < count; node++) {
-                network.shape(node, (node + 1) % count, rttMillis[node], LinkScenarios.MEGABITS);
+                network.shape(node, (node + 1) % count, rttMillis[node], megabits);
                 ends.add(network.start(node, PlainTcp.class));
             }
             for (int node = 0; node < count; node++) {
@@ -124,7 +135,7 @@ final class Links extends Measurement {
             long began = System.nanoTime();
             Thread.sleep((long) (settings.number("measure", 10) * 1e3));
             double[] after = received(ends);
-            double linkBytes = LinkLoad.secondsSince(began) * LinkScenarios.MEGABITS * 1e6 / 8;
+            double linkBytes = LinkLoad.secondsSince(began) * megabits * 1e6 / 8;
             for (int node = 0; node < count; node++) {
                 Map<String, String> row = new LinkedHashMap<>();
                 row.put("variant", TCP);
