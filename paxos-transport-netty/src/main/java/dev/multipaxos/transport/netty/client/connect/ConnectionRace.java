@@ -124,6 +124,10 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     @Override
     public void onAdmitted(ConnectionAttempt attempt) {
+        if (isOver) {
+            attempt.cancel(); // The next race knows that the address works.
+            return;
+        }
         boolean isOther = attempt != direct && target.member() != 0;
         if (isOther && attempt.hello().from() != target.member()) {
             attempt.cancel();
@@ -140,13 +144,21 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     @Override
     public void onProblem(ConnectionAttempt attempt) {
-        if (attempt == direct && !attempt.isMemberUnreachable()) {
+        if (!isOver && attempt == direct && !attempt.isMemberUnreachable()) {
             link.onProblem(attempt.server(), attempt.error(), attempt.channel());
         }
     }
 
     @Override
     public void onFailed(ConnectionAttempt attempt) {
+        if (isOver) {
+            return;
+        }
+        if (attempt != direct && running.contains(direct) && !hasResponded) {
+            // A load balancer may have picked a member that is down.
+            alternatives.add(attempt.server());
+            askNextAfter(Dialer.HEAD_START_NANOS);
+        }
         onEnded(attempt, attempt.error());
     }
 
@@ -159,10 +171,13 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             askNext();
         } else if (running.isEmpty()) {
             fail(direct.error());
-        } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded && !isThorough) {
+        } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded) {
             boolean isSilent = running.contains(direct);
             if (isSilent) {
                 reachability.onFailure(target.address());
+            }
+            if (isThorough) {
+                running.remove(direct); // It continues in the background, in case the member is only distant.
             }
             fail(isSilent ? "it does not respond" : direct.error());
         }
