@@ -24,6 +24,7 @@ public final class IsolationDetector {
     private final TurnClock clock;
     private final long timeoutNanos;
     private long lastReceivedNanos;
+    private long sweptNanos;
 
     public IsolationDetector(GroupConfig<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
@@ -31,10 +32,14 @@ public final class IsolationDetector {
         this.clock = clock;
         this.timeoutNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.lastReceivedNanos = clock.nowNanos();
+        this.sweptNanos = lastReceivedNanos;
     }
 
     /** Reconnects to all connected peers if the timeout has elapsed. */
     public void sweep(long lastFrameNanos) {
+        // A pause of this process is no silence of its peers, whose messages it may not have read yet.
+        lastReceivedNanos += Math.max(0, clock.nowNanos() - sweptNanos - timeoutNanos / 2);
+        sweptNanos = clock.nowNanos();
         if (lastFrameNanos - lastReceivedNanos > 0) {
             lastReceivedNanos = lastFrameNanos;
         }

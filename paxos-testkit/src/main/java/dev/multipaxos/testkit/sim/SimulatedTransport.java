@@ -108,6 +108,11 @@ abstract class SimulatedTransport implements Transport {
         connecting.remove(peer);
     }
 
+    /** {@return the number of connected peers} */
+    int linkCount() {
+        return links.size();
+    }
+
     void linked(SimulatedProcess peer) {
         links.add(peer.id());
         network.discardQueued(node.id(), peer.id());

@@ -244,6 +244,23 @@ class FitnessTest {
     }
 
     @Test
+    void a_pause_of_all_processes_closes_no_connection() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            startWithLoad(cluster);
+
+            cluster.nodes().forEach(each -> each.pauseUntil(cluster.now() + 2 * SECOND));
+            cluster.pass(2 * SECOND);
+
+            for (int millis = 0; millis < 200; millis++) {
+                cluster.pass(MILLI);
+                assertThat(cluster.nodes())
+                        .allMatch(each ->
+                                each.transport().linkCount() == cluster.nodes().size() - 1);
+            }
+        });
+    }
+
+    @Test
     void a_hung_member_is_not_the_first_candidate_after_a_crash() {
         EfficiencyTrial.run((trial, cluster) -> {
             startWithLoad(cluster);
