@@ -253,14 +253,16 @@ public final class LeaderFitness {
         if (comparison == null || comparison.cause() != Cause.LEADER_DISTANT) {
             return true;
         }
+        Candidate other = reports.of(comparison.better(), nowNanos);
+        if (other == null) {
+            return false;
+        }
         LinkDrain drain = reports.machine().drain();
         long recentNanos = reports.own().quorumNanos();
-        drain.begin(recentNanos, nowNanos);
+        drain.begin(recentNanos, other.quorumNanos(), nowNanos);
         long drainedNanos = reports.quorumNanos(self, peer -> drain.distanceNanos(peer, nowNanos));
-        Candidate other = reports.of(comparison.better(), nowNanos);
         // A distance is steady. A round trip that has changed is due to a queue, which the peers' traffic may fill too.
-        return other != null
-                && FitnessRules.isFarther(drainedNanos, other.quorumNanos())
+        return FitnessRules.isFarther(drainedNanos, other.quorumNanos())
                 && Math.abs(drainedNanos - recentNanos) <= recentNanos / 4;
     }
 

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>It measures the round trips, and resumes without waiting for the result.
  * </ol>
  *
- * <p>Owned by the event loop.
+ * <p>The drain ends early if the links turn out to be no longer than those of the would-be successor. Owned by the event
+ * loop.
  */
 final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
@@ -32,6 +33,7 @@ final class LinkDrain {
     private boolean hasResult;
     private long begunNanos;
     private long roundTripNanos;
+    private long rivalNanos; // The distance of the would-be successor from its quorum.
     private long askedNanos; // When the peers were last asked to hold back their commands.
     private long quietNanos; // The earliest time at which the links can be empty.
 
@@ -43,12 +45,13 @@ final class LinkDrain {
     }
 
     /** Starts to drain the links, unless that was done recently. Much more distant peers are not waited for. */
-    void begin(long quorumNanos, long nowNanos) {
+    void begin(long quorumNanos, long successorNanos, long nowNanos) {
         if (drains.allows(nowNanos)) {
             drains.count(nowNanos);
             isActive = true;
             hasResult = false;
             roundTripNanos = quorumNanos;
+            rivalNanos = successorNanos;
             begunNanos = nowNanos;
             quietNanos = nowNanos + rules.periodNanos() / 4;
             askedNanos = nowNanos - rules.periodNanos();
@@ -88,11 +91,13 @@ final class LinkDrain {
         hasResult = nowNanos - quietNanos >= 0
                 && links.values().stream()
                         .allMatch(link -> link.hasConfirmed(begunNanos) || link.recentNanos() / 2 > roundTripNanos);
-        if (hasResult || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {
+        boolean isNear =
+                links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
+        if (hasResult || isNear || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {
             isActive = false;
             links.values().forEach(link -> link.onDrained(begunNanos, nowNanos));
             return Purpose.REQUEST;
-        } else if (nowNanos - askedNanos >= rules.periodNanos()) {
+        } else if (nowNanos - askedNanos >= rules.periodNanos() / 8) {
             askedNanos = nowNanos;
             return Purpose.DRAIN;
         }
