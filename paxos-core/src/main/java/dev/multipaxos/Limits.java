@@ -18,7 +18,8 @@ import java.util.List;
  * @param ring the number of slots kept in memory. 2 × alpha to 1,048,576, default 2,048. Keeping more slots helps
  *     lagging members to catch up, but each slot's value occupies memory
  * @param batchBytes the size at which a batch is closed. 1 KiB to 16 MiB, default 64 KiB. Larger batches use fewer
- *     slots under load, but the first command in each batch waits longer
+ *     slots under load, but the first command in each batch waits longer. On distant links, the batches of a
+ *     host's group may grow up to {@code valueBytes}
  * @param valueBytes the maximum size of an encoded command, in bytes. At most 64 MiB, default 1 MiB. The larger a
  *     command is, the longer it delays the commands that follow it
  * @param frameBytes the maximum size of a frame (one network message) that nodes and clients exchange, in bytes. 16 KiB

@@ -209,7 +209,8 @@ class GoldenBytesTest {
         }
         peer(all, "PinRequest", new ControlMessage.PinRequest());
         peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
-        peer(all, "Forward with a timeout", new ControlMessage.Forward(11, BATCH.commands(), 900));
+        peer(all, "Forward with a timeout", new ControlMessage.Forward(11, BATCH.commands(), 900, false));
+        peer(all, "Forward that sheds", new ControlMessage.Forward(11, BATCH.commands(), 900, true));
         peer(all, "ForwardReceipt", new ControlMessage.ForwardReceipt(11, 4, 6));
         peer(
                 all,
@@ -294,7 +295,8 @@ class GoldenBytesTest {
         all.put("Levels", LEVELS);
         all.put("Requirement", new Requirement(LEVELS, "another storage speaks for node 2", false));
         all.put("Requirement of-a-different-state", new Requirement(LEVELS, "node 2 has another state", true));
-        all.put("client.Submit with a timeout", new ClientMessage.Submit(9, BATCH.commands(), 2_500));
+        all.put("client.Submit with a timeout", new ClientMessage.Submit(9, BATCH.commands(), 2_500, false));
+        all.put("client.Submit that sheds", new ClientMessage.Submit(9, BATCH.commands(), 2_500, true));
         all.put("client.Submit", new ClientMessage.Submit(9, BATCH.commands()));
         all.put("client.Query by lease", new ClientMessage.Query(10, Guarantee.LEASE, Bytes.utf8("get")));
         all.put("client.Query", new ClientMessage.Query(10, Guarantee.LINEARIZABLE, Bytes.utf8("get")));

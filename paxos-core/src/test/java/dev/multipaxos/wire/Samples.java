@@ -277,7 +277,7 @@ final class Samples {
     }
 
     ControlMessage.Forward forward() {
-        return new ControlMessage.Forward(anyLong(), commands(), random.nextInt(100_000));
+        return new ControlMessage.Forward(anyLong(), commands(), random.nextInt(100_000), random.nextBoolean());
     }
 
     ControlMessage.ForwardReceipt forwardReceipt() {

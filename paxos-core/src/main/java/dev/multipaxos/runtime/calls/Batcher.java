@@ -62,6 +62,11 @@ public final class Batcher {
         default long timeoutNanos() {
             return 0;
         }
+
+        /** {@return whether the sender is refusing further commands, because they would wait too long} */
+        default boolean sheds() {
+            return false;
+        }
     }
 
     /** What the batcher needs to know of the state machine. */
@@ -79,6 +84,9 @@ public final class Batcher {
     /** The number of those intervals in one commit latency. */
     private static final int DISTANT_SLOTS = 16;
 
+    /** Where batches may grow, this many of them hold all the bytes that the {@link LogPacer} permits. */
+    private static final int GROWN_SLOTS = 24;
+
     private static final int CHUNKS_EXPECTED_MAX = 1_024;
 
     /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
@@ -92,6 +100,7 @@ public final class Batcher {
     private final LogPacer pacer = new LogPacer();
     private final CommandQueue waiting;
     private Consumer<ProposeCall<?>> localRefuser = ProposeCall::markForResend;
+    private int grownBytesMax;
     private boolean isHeldBack;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
@@ -120,8 +129,23 @@ public final class Batcher {
         this.waiting = new CommandQueue(
                 requestBudget, downstream == null ? () -> false : downstream.isOrdered(), this::refuse);
         this.batchBytes = batchBytes;
+        this.grownBytesMax = batchBytes;
         this.requestBudget = requestBudget;
         this.clock = clock;
+    }
+
+    /**
+     * Lets batches grow up to the given size on distant links. A host's group needs that, because its few slots must
+     * carry the bytes of a whole round trip.
+     */
+    public void growBatchesUpTo(int bytes) {
+        grownBytesMax = bytes;
+    }
+
+    private int fullBytes() {
+        return isDistant()
+                ? (int) Math.max(batchBytes, Math.min(grownBytesMax, pacer.bytesMax() / GROWN_SLOTS))
+                : batchBytes;
     }
 
     /**
@@ -228,7 +252,7 @@ public final class Batcher {
     /** Returns whether the waiting commands should be proposed now, instead of waiting for more commands. */
     private boolean isDue(Replica replica, long nowNanos) {
         int inFlight = replica.slotsInFlight();
-        if (inFlight < slotsInFlightMax || waiting.bytes() >= batchBytes || waiting.count() >= slotCommandsMax()) {
+        if (inFlight < slotsInFlightMax || waiting.bytes() >= fullBytes() || waiting.count() >= slotCommandsMax()) {
             return true;
         }
         return isDistant()
@@ -290,11 +314,12 @@ public final class Batcher {
         List<QueuedCommands> closing = new ArrayList<>(Math.min(waiting.count(), CHUNKS_EXPECTED_MAX));
         long soonestNanos = pacer.soonestNanos();
         int countMax = slotCommandsMax();
+        int sizeMax = fullBytes();
         int count = 0;
         int size = 0;
         while (count < countMax) {
             QueuedCommands next = waiting.peek(soonestNanos, nowNanos);
-            if (next == null || (size > 0 && size + next.bytes() > batchBytes)) {
+            if (next == null || (size > 0 && size + next.bytes() > sizeMax)) {
                 break;
             }
             QueuedCommands chunk = waiting.take(countMax - count);

@@ -58,9 +58,11 @@ final class CallerQueue {
 
     /** {@return whether a call that was never sent has waited too long, and must be refused} */
     boolean isRefused(ProposeCall<?> call, long nowNanos) {
-        return detector != null
-                && detector.isOverloaded(nowNanos)
-                && nowNanos - call.addedNanos() > OVERLOADED_WAIT_NANOS_MAX;
+        return isShedding(nowNanos) && nowNanos - call.addedNanos() > OVERLOADED_WAIT_NANOS_MAX;
+    }
+
+    boolean isShedding(long nowNanos) {
+        return detector != null && detector.isOverloaded(nowNanos);
     }
 
     void refuse(ProposeCall<?> call) {
@@ -95,7 +97,7 @@ final class CallerQueue {
                 now.onFailed(refusedByBudget - budgetRefusals);
                 budgetRefusals = refusedByBudget;
             }
-            now.update(sent, wasEmpty, nowNanos);
+            now.update(sent, calls.size(), wasEmpty, nowNanos);
             while (!calls.isEmpty() && isRefused(calls.getFirst(), nowNanos)) {
                 refuse(calls.remove());
             }

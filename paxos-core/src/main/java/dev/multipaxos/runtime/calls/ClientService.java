@@ -240,7 +240,7 @@ public final class ClientService {
         BatchSplitter.CommandValidator commandValidator =
                 client.caller.equals(Caller.ANYBODY) ? this::problem : new Permitted(client.caller);
         client.waitingBytes += bytes;
-        Frame frame = new Frame(client, submit.id(), submit.timeoutMillis());
+        Frame frame = new Frame(client, submit);
         int count = commands.count();
         if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode() && !admission.isEnabled()) {
             enter(frame, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
@@ -429,12 +429,19 @@ public final class ClientService {
         private final Client client;
         private final long id;
         private final int timeoutMillis;
+        private final boolean sheds;
         private int keptBytes; // reaches 0 only if all accepted commands were dropped
 
-        Frame(Client client, long id, int timeoutMillis) {
+        Frame(Client client, ClientMessage.Submit submit) {
             this.client = client;
-            this.id = id;
-            this.timeoutMillis = timeoutMillis;
+            this.id = submit.id();
+            this.timeoutMillis = submit.timeoutMillis();
+            this.sheds = submit.sheds();
+        }
+
+        @Override
+        public boolean sheds() {
+            return sheds;
         }
 
         @Override

@@ -115,7 +115,7 @@ final class CommandQueue {
         detector.onFailed(refusedByBudget - budgetRefusals);
         budgetRefusals = refusedByBudget;
         now.shares().onApplied(applied);
-        if (detector.update(applied, wasEmpty, nowNanos)) {
+        if (detector.update(applied, count, wasEmpty, nowNanos)) {
             now.shares().forgetIdle(nowNanos);
         }
         if (!wasOverloaded && detector.isOverloaded(nowNanos)) {
@@ -167,7 +167,8 @@ final class CommandQueue {
         if (detector.isOverloaded(nowNanos)) {
             allowed = now.shares()
                     .allowed(runOf(entry), allowed, detector.queueCommandsMax(), isOrdered.getAsBoolean(), nowNanos);
-        } else if (detector.isTooLate(entry.remainingNanos(nowNanos), count, oldestWaitNanos(nowNanos))) {
+        } else if (detector.isTooLate(entry.remainingNanos(nowNanos), count, oldestWaitNanos(nowNanos))
+                || causesShedding(now, entry, nowNanos)) {
             detector.onFailed(allowed);
         }
         if (allowed == entry.count()) {
@@ -178,6 +179,12 @@ final class CommandQueue {
         }
         uncount(entry);
         refuse(now, entry);
+    }
+
+    /** Returns whether the sender refuses commands itself, because too many of its commands wait in this queue. */
+    private static boolean causesShedding(Backlog now, QueuedCommands entry, long nowNanos) {
+        return entry.isSenderShedding()
+                && now.shares().waiting(runOf(entry), nowNanos) > now.detector().queueCommandsMax();
     }
 
     private void enqueue(Backlog now, QueuedCommands entry, long nowNanos) {

@@ -89,8 +89,10 @@ public final class Forwarder {
             return;
         }
         long id = ++lastId;
-        boolean left =
-                outbox.send(leader, new ControlMessage.Forward(id, Commands.encode(commands), timeoutMillis(nowNanos)));
+        ProposeCall<?> last = calls.get(calls.size() - 1);
+        boolean sheds = last != null && last.isSentWhileShedding();
+        boolean left = outbox.send(
+                leader, new ControlMessage.Forward(id, Commands.encode(commands), timeoutMillis(nowNanos), sheds));
         for (ProposeCall<?> call : calls) {
             if (call != null && left) {
                 call.forwarded(id, nowNanos);
@@ -146,11 +148,9 @@ public final class Forwarder {
             outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), true, leader));
             return;
         }
-        long id = forward.id();
-        int timeoutMillis = forward.timeoutMillis();
         CommandCheck.Receiver receiver = (pieces, leads, known) -> {
             requestBudget.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
-            enter(from, id, timeoutMillis, pieces, leads, known);
+            enter(from, forward, pieces, leads, known);
         };
         if (execution.hasFastDecode() && !admission.isEnabled()) {
             receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
@@ -181,7 +181,8 @@ public final class Forwarder {
         };
     }
 
-    private void enter(int from, long id, int timeoutMillis, BatchSplitter pieces, boolean leading, int leader) {
+    private void enter(int from, ControlMessage.Forward forward, BatchSplitter pieces, boolean leading, int leader) {
+        long id = forward.id();
         if (leading) {
             for (BatchSplitter.Refused refused : pieces.refused()) {
                 outbox.send(
@@ -197,8 +198,7 @@ public final class Forwarder {
             return;
         }
         int size = pieces.bytes();
-        Batcher.Origin origin =
-                new Origin(from, id, timeoutMillis, pieces.refused().isEmpty() ? size : Long.MAX_VALUE);
+        Batcher.Origin origin = new Origin(from, forward, pieces.refused().isEmpty() ? size : Long.MAX_VALUE);
         if (size >= CONFIRMED_BYTES || batcher.isDistant()) {
             origin.delayed();
         }
@@ -215,19 +215,26 @@ public final class Forwarder {
         private final int from;
         private final long id;
         private final int timeoutMillis; // 0 if the member does not understand receipts
+        private final boolean sheds;
         private long keptBytes; // reaches 0 only if the entire frame was dropped
         private boolean isConfirmed;
 
-        Origin(int from, long id, int timeoutMillis, long keptBytes) {
+        Origin(int from, ControlMessage.Forward forward, long keptBytes) {
             this.from = from;
-            this.id = id;
-            this.timeoutMillis = timeoutMillis;
+            this.id = forward.id();
+            this.timeoutMillis = forward.timeoutMillis();
+            this.sheds = forward.sheds();
             this.keptBytes = keptBytes;
         }
 
         @Override
         public long timeoutNanos() {
             return timeoutMillis * 1_000_000L;
+        }
+
+        @Override
+        public boolean sheds() {
+            return sheds;
         }
 
         @Override

@@ -127,6 +127,10 @@ final class LogPacer {
                         && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos)));
     }
 
+    long bytesMax() {
+        return window.bytesMax();
+    }
+
     int slotCommandsMax() {
         return Math.max(1, commandsMax / SLOTS_MIN);
     }

@@ -4,7 +4,7 @@ package dev.multipaxos.runtime.calls;
  * Tells an overload from a burst ({@code docs/decisions/0081}). A long queue alone is no overload: a burst drains, and
  * callers that wait for their results limit themselves. The leader is overloaded once the queue has kept making
  * commands fail for several periods in a row, although commands were being applied. It remains overloaded while it has
- * to refuse commands. An instance exists only while there is a backlog. Owned by the event loop.
+ * to refuse commands, or while the queue keeps growing. An instance exists only while there is a backlog. Owned by the event loop.
  */
 final class OverloadDetector {
     /** A period lasts at least this long, and until {@link #PERIOD_COMMANDS} commands were applied. */
@@ -34,6 +34,7 @@ final class OverloadDetector {
     private long emptyNanos;
 
     private int failingPeriods;
+    private long peakCommands; // the longest queue at the end of a period, since the last period with failures
     private long overloadedUntilNanos;
     private long queueNanos = QUEUE_NANOS_MIN;
 
@@ -51,10 +52,11 @@ final class OverloadDetector {
     /**
      * Counts applied commands, and ends the period if it is complete.
      *
+     * @param waiting the number of commands in the queue
      * @param wasEmpty whether the queue has been empty since the last call
      * @return whether a period has ended
      */
-    boolean update(int appliedNow, boolean wasEmpty, long nowNanos) {
+    boolean update(int appliedNow, int waiting, boolean wasEmpty, long nowNanos) {
         applied += appliedNow;
         emptyNanos += wasEmpty ? nowNanos - updatedNanos : 0;
         updatedNanos = nowNanos;
@@ -71,7 +73,10 @@ final class OverloadDetector {
                     ? Math.min(QUEUE_NANOS_MAX, 2 * queueNanos)
                     : Math.max(QUEUE_NANOS_MIN, queueNanos - queueNanos / 8);
         }
-        if (failingPeriods >= PERIODS || (wasFailing && isOverloaded(nowNanos))) {
+        // An ordered session is refused until its commands have ended. Its share may then take long to fill again.
+        boolean hasGrown = (waiting - peakCommands) * APPLIED_PER_FAILURE > applied;
+        peakCommands = wasFailing ? waiting : Math.max(peakCommands, waiting);
+        if (failingPeriods >= PERIODS || ((wasFailing || hasGrown) && isOverloaded(nowNanos))) {
             overloadedUntilNanos = nowNanos + PERIODS * Math.max(PERIOD_NANOS, (long) (PERIOD_COMMANDS / rate));
         }
         startNanos = nowNanos;

@@ -183,6 +183,7 @@ public final class PendingProposals {
                 continue;
             }
             unnumbered.onSent();
+            call.sentWhileShedding(unnumbered.isShedding(nowNanos));
             session.recordSent(nowNanos);
             // The session's floor is the lowest sequence number whose result is kept. Cap it at this call's number,
             // because the apply thread may be completing the call right now, which raises the floor.

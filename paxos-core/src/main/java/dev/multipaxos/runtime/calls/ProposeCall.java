@@ -60,6 +60,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private int forwardBytes; // the size of that message
     private long addedNanos; // when the call began to wait for its sequence number
     private long sentNanos; // when the command was last sent
+    private boolean isSentWhileShedding;
     /** Whether the command is held back until {@link #notBeforeNanos}. */
     private boolean held;
 
@@ -163,6 +164,15 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         forward = inForward;
         submissions++;
         sentNanos = nowNanos;
+    }
+
+    /** Records whether this node is refusing other calls for overload while it sends the command. */
+    void sentWhileShedding(boolean sheds) {
+        isSentWhileShedding = sheds;
+    }
+
+    boolean isSentWhileShedding() {
+        return isSentWhileShedding;
     }
 
     /** Records the size of the message in which the command is forwarded. */

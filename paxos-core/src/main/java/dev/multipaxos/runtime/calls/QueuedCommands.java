@@ -103,6 +103,11 @@ final class QueuedCommands {
         return timeoutNanos == 0 ? Long.MAX_VALUE : timeoutNanos - (nowNanos - arrivedNanos);
     }
 
+    /** {@return whether the sender is refusing further commands, because they would wait too long} */
+    boolean isSenderShedding() {
+        return call != null ? call.isSentWhileShedding() : origin != null && origin.sheds();
+    }
+
     /** {@return the description of this entry; null if it does not come from {@link #runs}} */
     @Nullable
     Run run() {

@@ -66,6 +66,11 @@ final class SessionShares {
         return true;
     }
 
+    /** {@return how many commands of a run's session wait} */
+    int waiting(QueuedCommands.Run run, long nowNanos) {
+        return of(run, nowNanos).waiting;
+    }
+
     /** {@return how many of the first commands of a run may have been admitted before} */
     int repeated(QueuedCommands.Run run, int count, long nowNanos) {
         long last = of(run, nowNanos).highestAdmitted;

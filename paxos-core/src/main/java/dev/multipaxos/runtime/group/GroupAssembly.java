@@ -631,14 +631,20 @@ public final class GroupAssembly {
 
     private Batcher batcher(Wiring wiring) {
         LogClock logClock = environment.logClock(execution::logTimeMillis, execution::timerMillis, apply::askSessions);
+        int largestBytes =
+                Math.max(batchBytes, identity.valueBytes(execution.levels().now()));
         SessionGrace grace = new SessionGrace(
                 logClock,
                 new ExecutedSessions(execution, apply, mailbox),
                 wiring.sessions().timeoutMillis(),
-                Math.max(batchBytes, identity.valueBytes(execution.levels().now())));
+                largestBytes);
         Batcher.Downstream downstream = new Batcher.Downstream(
                 apply::progress, () -> execution.levels().now().level() >= FeatureLevels.ORDER.level());
-        return new Batcher(batchBytes, requestBudget, logClock, grace, downstream);
+        Batcher made = new Batcher(batchBytes, requestBudget, logClock, grace, downstream);
+        if (environment.isHosted()) {
+            made.growBatchesUpTo(largestBytes);
+        }
+        return made;
     }
 
     private FeedService feed(MetadataProposer proposer) {

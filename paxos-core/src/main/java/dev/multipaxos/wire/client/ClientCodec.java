@@ -161,6 +161,7 @@ public final class ClientCodec {
                             .setId(submit.id())
                             .setBodyBytes(submit.commands().length())
                             .setTimeoutMillis(submit.timeoutMillis())
+                            .setSheds(submit.sheds())
                             .build());
         } else if (message instanceof ClientMessage.Query query) {
             return new DecodedHeader(
@@ -253,8 +254,11 @@ public final class ClientCodec {
         switch (kind) {
             case ClientHead.SUBMIT_FIELD_NUMBER -> {
                 ClientProto.Submit submit = HeaderFields.readMessage(in, SUBMIT);
-                return new ClientMessage.Submit(submit.getId(), body.take(submit.getBodyBytes()), (int)
-                        HeaderFields.notNegative("the timeout", submit.getTimeoutMillis()));
+                return new ClientMessage.Submit(
+                        submit.getId(),
+                        body.take(submit.getBodyBytes()),
+                        (int) HeaderFields.notNegative("the timeout", submit.getTimeoutMillis()),
+                        submit.getSheds());
             }
             case ClientHead.QUERY_FIELD_NUMBER -> {
                 ClientProto.Query query = HeaderFields.readMessage(in, QUERY);

@@ -28,11 +28,12 @@ public sealed interface ClientMessage {
      * @param commands the commands, in the layout of {@link Commands}
      * @param timeoutMillis the longest time that any of the application's commands has left until its deadline; 0 if
      *     the frame has no such command, or the client runs an earlier version
+     * @param sheds whether the client is refusing further commands, because they would wait too long
      */
-    record Submit(long id, Bytes commands, int timeoutMillis) implements ClientMessage {
+    record Submit(long id, Bytes commands, int timeoutMillis, boolean sheds) implements ClientMessage {
         /** Creates a request whose deadline is unknown. */
         public Submit(long id, Bytes commands) {
-            this(id, commands, 0);
+            this(id, commands, 0, false);
         }
     }
 

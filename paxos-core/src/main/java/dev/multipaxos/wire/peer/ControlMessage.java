@@ -22,10 +22,11 @@ public sealed interface ControlMessage {
      * @param id the request id, chosen by the sender
      * @param commands the commands, in the layout of {@link Commands}
      * @param timeoutMillis the longest time that any of the commands has left; 0 if the sender does not report it
+     * @param sheds whether the sender is refusing further commands, because they would wait too long
      */
-    record Forward(long id, Bytes commands, int timeoutMillis) implements ControlMessage {
+    record Forward(long id, Bytes commands, int timeoutMillis, boolean sheds) implements ControlMessage {
         public Forward(long id, Bytes commands) {
-            this(id, commands, 0);
+            this(id, commands, 0, false);
         }
     }
 

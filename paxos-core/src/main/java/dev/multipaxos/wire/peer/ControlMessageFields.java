@@ -50,6 +50,7 @@ final class ControlMessageFields {
                             .setId(forward.id())
                             .setBodyBytes(forward.commands().length())
                             .setTimeoutMillis(forward.timeoutMillis())
+                            .setSheds(forward.sheds())
                             .build());
         } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
             return new DecodedHeader(
@@ -160,8 +161,11 @@ final class ControlMessageFields {
         switch (kind) {
             case PeerHead.FORWARD_FIELD_NUMBER -> {
                 PeerProto.Forward forward = HeaderFields.readMessage(in, FORWARD);
-                return new ControlMessage.Forward(forward.getId(), body.take(forward.getBodyBytes()), (int)
-                        HeaderFields.notNegative("a timeout", forward.getTimeoutMillis()));
+                return new ControlMessage.Forward(
+                        forward.getId(),
+                        body.take(forward.getBodyBytes()),
+                        (int) HeaderFields.notNegative("a timeout", forward.getTimeoutMillis()),
+                        forward.getSheds());
             }
             case PeerHead.FORWARD_RECEIPT_FIELD_NUMBER -> {
                 PeerProto.ForwardReceipt receipt = HeaderFields.readMessage(in, FORWARD_RECEIPT);

@@ -57,22 +57,35 @@ class LinkEfficiencyTest {
     void commands_fill_a_distant_link_without_an_election() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
-            long rate = drawRate(trial, cluster, 100, 100);
-            cluster.start(trial.draw("groups", 1, 4));
-            int elections = cluster.elections();
-
-            double perSecond = rate * trial.draw("loadPercent", 100, 150) / 100.0 / COMMAND_BYTES;
-            new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, perSecond);
-            cluster.pass(trial.draw("warmUpSeconds", 3, 3) * SECOND);
-            long begun = cluster.now();
-            int seconds = trial.draw("seconds", 2, 2);
-            cluster.pass(seconds * SECOND);
-
-            int successes =
-                    cluster.calls().endedIn(begun, cluster.now()).successes().count();
-            trial.atLeast("share of the link", (double) successes * COMMAND_BYTES / seconds / rate, 0.9);
-            trial.atMost("elections", cluster.elections() - elections, 0);
+            checkFullLink(trial, cluster, trial.draw("groups", 1, 4));
         });
+    }
+
+    /** A group of a host has few slots in flight, which must carry the bytes of a whole round trip. */
+    @Test
+    void a_single_group_fills_the_longest_link() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 250, 300) * MILLI);
+            checkFullLink(trial, cluster, 1);
+        });
+    }
+
+    private static void checkFullLink(EfficiencyTrial trial, ResourceCluster cluster, int groups) {
+        long rate = drawRate(trial, cluster, 100, 100);
+        cluster.start(groups);
+        int elections = cluster.elections();
+
+        double perSecond = rate * trial.draw("loadPercent", 100, 150) / 100.0 / COMMAND_BYTES;
+        new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, perSecond);
+        cluster.pass(trial.draw("warmUpSeconds", 3, 3) * SECOND);
+        long begun = cluster.now();
+        int seconds = trial.draw("seconds", 2, 2);
+        cluster.pass(seconds * SECOND);
+
+        int successes =
+                cluster.calls().endedIn(begun, cluster.now()).successes().count();
+        trial.atLeast("share of the link", (double) successes * COMMAND_BYTES / seconds / rate, 0.9);
+        trial.atMost("elections", cluster.elections() - elections, 0);
     }
 
     @Test

@@ -18,25 +18,34 @@ class OverloadEfficiencyTest {
 
     /** Starts a cluster with a costly {@code apply}, and returns its capacity in commands per second. */
     private static double start(EfficiencyTrial trial, ResourceCluster cluster) {
+        return start(trial, cluster, trial.draw("applyMicros", 4_000, 10_000));
+    }
+
+    private static double start(EfficiencyTrial trial, ResourceCluster cluster, long cost) {
         cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 80) + 200);
         cluster.start();
-        long cost = trial.draw("applyMicros", 4_000, 10_000);
         cluster.applyCost(cost);
         return (double) SECOND / cost;
     }
 
     @Test
     void twice_the_capacity_is_served_at_the_capacity_and_leaves_no_backlog() {
-        EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, 2));
+        EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, start(trial, cluster), 2));
     }
 
     @Test
     void ten_times_the_capacity_is_served_at_the_capacity_and_leaves_no_backlog() {
-        EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, 10));
+        EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, start(trial, cluster), 10));
     }
 
-    private static void checkOverload(EfficiencyTrial trial, ResourceCluster cluster, int times) {
-        double capacity = start(trial, cluster);
+    /** The commands that fit into the session's window meet their deadlines, so only the caller sees failures. */
+    @Test
+    void an_overload_that_only_the_caller_sees_leaves_no_backlog_on_the_leader() {
+        EfficiencyTrial.run((trial, cluster) ->
+                checkOverload(trial, cluster, start(trial, cluster, trial.draw("applyMicros", 1_000, 1_200)), 10));
+    }
+
+    private static void checkOverload(EfficiencyTrial trial, ResourceCluster cluster, double capacity, int times) {
         int elections = cluster.elections();
         int member = trial.draw("isAtFollower", 0, 1) == 1
                 ? cluster.others(cluster.leader()).get(0)

@@ -193,7 +193,8 @@ public final class CommandCalls {
         }
         frames.add(
                 new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload),
-                call.deadlineNanos - now);
+                call.deadlineNanos - now,
+                markedPosition != 0);
         call.markSent(frames.id(), now, window);
         pacer.onSent(call.sequence(), Commands.OVERHEAD_BYTES + call.payload.length(), call.deadlineNanos - now, now);
         session.recordSent(now);

@@ -23,6 +23,7 @@ public final class SubmitFrames {
     private int bytes;
     private long timeoutNanos; // the longest time that a command of the current frame has left; 0 if none has any
     private long lastId;
+    private boolean sheds;
 
     SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
@@ -43,8 +44,13 @@ public final class SubmitFrames {
         return bytes > 0 && bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax;
     }
 
-    /** Adds a command of the application, which has the given time left until its deadline. */
-    void add(Command command, long leftNanos) {
+    /**
+     * Adds a command of the application, which has the given time left until its deadline.
+     *
+     * @param isShedding whether the client is refusing further commands, because they would wait too long
+     */
+    void add(Command command, long leftNanos, boolean isShedding) {
+        sheds = isShedding;
         timeoutNanos = Math.max(timeoutNanos, Math.max(1, leftNanos));
         add(command);
     }
@@ -64,10 +70,11 @@ public final class SubmitFrames {
         }
         Bytes body = Bytes.wrap(commands, 0, bytes);
         int timeoutMillis = (int) Math.min(Integer.MAX_VALUE, (timeoutNanos + 999_999) / 1_000_000);
+        ClientMessage submit = new ClientMessage.Submit(++lastId, body, timeoutMillis, sheds);
         bytes = 0;
         timeoutNanos = 0;
-        lastId++;
-        return to.offer(new ClientMessage.Submit(lastId, body, timeoutMillis));
+        sheds = false;
+        return to.offer(submit);
     }
 
     /** Queues a query under the next id. Returns false if the queue is full. */
