@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.wire.client.ClientMessage.Submit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +45,12 @@ class SaturatedClientLinkTest {
         return call.handle((result, why) -> why).getNow(null);
     }
 
+    private static long successes(List<ClientCall<Object>> calls) {
+        return calls.stream()
+                .filter(call -> call.isDone() && failure(call) == null)
+                .count();
+    }
+
     private static long count(List<ClientCall<Object>> calls, Class<? extends PaxosException> type) {
         return calls.stream().filter(call -> type.isInstance(failure(call))).count();
     }
@@ -67,6 +75,68 @@ class SaturatedClientLinkTest {
                     .isPositive()
                     .isEqualTo(count(late, PaxosException.class));
         }
+    }
+
+    /** The burst leaves a large window behind, so the first commands of the overload expire on the link. */
+    @Test
+    void the_link_stays_useful_when_shorter_deadlines_follow_a_burst() {
+        SoftAssertions.assertSoftly(softly -> {
+            for (int roundTripMillis : List.of(2, 150)) {
+                for (int perSecond : List.of(25, 50, 100)) {
+                    for (int deadlineMillis : List.of(700, 1_500, 3_000)) {
+                        softly.assertThat(lateShare(roundTripMillis, perSecond, ofMillis(deadlineMillis)))
+                                .as("%d ms away, %d per second, %d ms left", roundTripMillis, perSecond, deadlineMillis)
+                                .isGreaterThan(deadlineMillis < 1_000 ? 0.5 : 0.9); // A flight takes most of 700 ms.
+                    }
+                }
+            }
+        });
+    }
+
+    /** Returns the share of the link that successful commands get in the second half of an overload. */
+    private static double lateShare(int roundTripMillis, int perSecond, Duration deadline) {
+        try (SteppedClient client = client(Kind.PAXOS_CLIENT, 20, roundTripMillis)) {
+            burst(client, 100, DEADLINE);
+            client.loop.runFor(DEADLINE);
+            List<ClientCall<Object>> calls = new ArrayList<>();
+            long early = 0;
+            for (int i = 0; i < 20 * perSecond; i++) {
+                early = i == 10 * perSecond ? successes(calls) : early;
+                calls.addAll(burst(client, 1, deadline));
+                client.loop.runFor(ofMillis(1_000 / perSecond));
+            }
+            long late = successes(calls) - early;
+            client.loop.runFor(DEADLINE);
+            return late / 200.0;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_leader_is_told_while_the_client_refuses_its_own_excess(Kind kind) {
+        try (SteppedClient client = client(kind, 20, 150)) {
+            burst(client, 100, DEADLINE);
+            client.loop.runFor(DEADLINE);
+            assertThat(submits(client)).noneMatch(Submit::sheds);
+
+            for (int i = 0; i < 1_000; i++) {
+                burst(client, 1, ofSeconds(3));
+                client.loop.runFor(ofMillis(10));
+            }
+            client.loop.runFor(DEADLINE);
+            assertThat(submits(client)).anyMatch(Submit::sheds);
+
+            client.loop.runUntil(client.propose("follows the overload")::isDone, DEADLINE);
+            assertThat(submits(client)).last().matches(submit -> !submit.sheds());
+        }
+    }
+
+    private static List<Submit> submits(SteppedClient client) {
+        return client.cluster.requests.stream()
+                .map(ModelCluster.Request::message)
+                .filter(Submit.class::isInstance)
+                .map(Submit.class::cast)
+                .toList();
     }
 
     @ParameterizedTest

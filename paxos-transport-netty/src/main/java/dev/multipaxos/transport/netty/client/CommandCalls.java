@@ -128,7 +128,8 @@ public final class CommandCalls {
                 }
             }
         }
-        pacer.onFloor(session.floor());
+        pacer.onFloor(session.floor(), now);
+        refuseLate(now);
         // The floor is the lowest sequence number whose result the cluster still keeps. Flow control counts every
         // command from the floor on, because their results all use memory in the cluster.
         while (session.hasCapacity()
@@ -145,7 +146,6 @@ public final class CommandCalls {
         if (waiting.isEmpty()) {
             pacer.onDrained();
         }
-        refuseLate(now);
         return endFrame();
     }
 
@@ -194,7 +194,7 @@ public final class CommandCalls {
         frames.add(
                 new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload),
                 call.deadlineNanos - now,
-                markedPosition != 0);
+                markedPosition != 0 && now - markedNanos <= CallerOverload.WAIT_NANOS_MAX);
         call.markSent(frames.id(), now, window);
         pacer.onSent(call.sequence(), Commands.OVERHEAD_BYTES + call.payload.length(), call.deadlineNanos - now, now);
         session.recordSent(now);

@@ -37,7 +37,7 @@ final class SubmitPacer {
     private long bytesMax = INITIAL_BYTES;
     private long latencyNanos;
     private long tookNanos; // the time that the last delivered flight took
-    private long deliveredNanos;
+    private long deliveredNanos; // valid if tookNanos is not 0
     private boolean hasMissedDeadline;
 
     /** Counts a command, unless it is a copy of a command that was already counted. */
@@ -84,12 +84,20 @@ final class SubmitPacer {
         return Math.max(SLACK_NANOS + latencyNanos * 3 / 2, flight.leftNanos() / DEADLINE_DIVISOR);
     }
 
-    /** Gives up the flights whose calls have all ended without a result. The floor is the oldest pending command. */
-    void onFloor(long floor) {
-        while (!flights.isEmpty() && flights.element().sequence() < floor) {
+    /**
+     * Gives up the flights whose calls have all ended without a result, once results have stopped arriving. Until then,
+     * those commands still occupy the link. The floor is the oldest pending command.
+     */
+    void onFloor(long floor, long now) {
+        while (!flights.isEmpty() && flights.element().sequence() < floor && isSilent(flights.element(), now)) {
             removeFirst();
             bytesMax = BYTES_MIN;
         }
+    }
+
+    private boolean isSilent(Flight first, long now) {
+        long sinceNanos = tookNanos > 0 && deliveredNanos - first.sentNanos() > 0 ? deliveredNanos : first.sentNanos();
+        return now - sinceNanos > 2 * Math.max(tookNanos, targetNanos(first));
     }
 
     /** {@return whether further commands must wait} */
