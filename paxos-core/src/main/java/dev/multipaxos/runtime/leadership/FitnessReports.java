@@ -99,11 +99,7 @@ public final class FitnessReports {
 
     /** {@return whether the process must hold back its proposals, because it is measuring its links} */
     public boolean holdsProposals() {
-        LinkDrain drain = machine.drain();
-        if (drain.isActive() && replica.slotsInFlight() > 0) {
-            drain.onInFlight(clock.nowNanos());
-        }
-        return drain.isActive();
+        return machine.drain().isActive();
     }
 
     /** {@return whether this member must forward no commands now, because the leader is measuring its links} */
@@ -151,7 +147,7 @@ public final class FitnessReports {
             return;
         }
         machine.sample(nowNanos);
-        Purpose drain = machine.drain().advance(nowNanos);
+        Purpose drain = machine.drain().advance(parts.outbox().links(), nowNanos);
         if (drain != null) {
             sendToAll(drain);
         } else if (nowNanos - periodNanos >= rules.periodNanos()) {

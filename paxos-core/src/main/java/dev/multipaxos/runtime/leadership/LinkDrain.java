@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Its process holds back proposals, and asks its peers to hold back the commands that they forward to it.
- *   <li>It waits until the earlier proposals are chosen, and the peers' responses have followed their earlier commands.
+ *   <li>It waits until the earlier proposals have left, and the peers' responses have followed their earlier commands.
  *   <li>It measures the round trips, and resumes without waiting for the result.
  * </ol>
  *
- * <p>The drain ends early if the links turn out to be no longer than those of the would-be successor. Owned by the event
- * loop.
+ * <p>The drain ends early if the links turn out to be no longer than those of the would-be successor. Owned by the
+ * event loop.
  */
 final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
@@ -62,35 +63,26 @@ final class LinkDrain {
         return isActive;
     }
 
-    /** Prolongs the drain, because a group still has a proposal in flight. */
-    void onInFlight(long nowNanos) {
-        prolong(rules.periodNanos() / 4, nowNanos);
-    }
-
     /**
      * Prolongs the drain, because forwarded commands are still arriving. A peer's response may overtake long frames,
      * and the next one of those may take as long as it delays the responses.
      */
     void onForward(long nowNanos) {
         if (isActive) {
-            prolong(2 * roundTripNanos, nowNanos);
+            quietNanos = nowNanos + Math.max(quietNanos - nowNanos, 2 * roundTripNanos);
         }
-    }
-
-    private void prolong(long forNanos, long nowNanos) {
-        quietNanos = nowNanos + Math.max(quietNanos - nowNanos, forNanos);
     }
 
     /** Advances the drain. Returns the report that the caller must send to all peers before it proposes, if any. */
     @Nullable
-    Purpose advance(long nowNanos) {
+    Purpose advance(PeerLinks transit, long nowNanos) {
         heldUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
         if (!isActive) {
             return null;
         }
-        hasResult = nowNanos - quietNanos >= 0
-                && links.values().stream()
-                        .allMatch(link -> link.hasConfirmed(begunNanos) || link.recentNanos() / 2 > roundTripNanos);
+        hasResult = nowNanos - quietNanos >= 0;
+        links.forEach((peer, link) -> hasResult &= link.recentNanos() / 2 > roundTripNanos
+                || (transit.isDrained(peer, begunNanos) && link.hasConfirmed(begunNanos)));
         boolean isNear =
                 links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
         if (hasResult || isNear || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {

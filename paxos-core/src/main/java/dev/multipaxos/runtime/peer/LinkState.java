@@ -144,6 +144,16 @@ final class LinkState {
         return (!isLong || longFrames.isAnsweredSince(dueNanos)) && shortOnesSettled;
     }
 
+    /** Returns whether the frames up to the given time have left the link, and so have the long probes after them. */
+    boolean isDrained(long sinceNanos, long nowNanos) {
+        if (longFrames.probedNanos - sinceNanos < 0) {
+            longPauseNanos = heartbeatNanos;
+        }
+        return isSettled(sinceNanos, Integer.MAX_VALUE, nowNanos)
+                && longFrames.answeredUpToNanos == longFrames.probedNanos
+                && window.hasSent(window.offeredUpTo());
+    }
+
     /** Records that a settled frame had no response, so that the next probe is worth its cost. */
     void onLoss() {
         longPauseNanos = heartbeatNanos;

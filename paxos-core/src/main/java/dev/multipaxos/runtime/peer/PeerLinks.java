@@ -82,6 +82,11 @@ public final class PeerLinks {
         return isLost;
     }
 
+    /** Returns whether all frames up to the given time have left the link to a member, and otherwise probes it. */
+    public boolean isDrained(int member, long sinceNanos) {
+        return link(member).isDrained(sinceNanos, clock.nowNanos());
+    }
+
     /** Records a new connection, on which none of the earlier frames will arrive. */
     public void onConnected(int peer, boolean understandsProbes, Outbox outbox) {
         link(peer).onConnected(understandsProbes, probe -> outbox.send(peer, probe), clock.nowNanos());
