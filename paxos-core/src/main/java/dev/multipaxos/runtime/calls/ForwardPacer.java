@@ -17,9 +17,6 @@ final class ForwardPacer {
     /** The first forwards must not queue for long in front of this node's votes and its responses to probes. */
     private static final int INITIAL_BYTES = 64 << 10;
 
-    /** The flight of an expired call is given up after this multiple of the time at which it is overdue. */
-    private static final int EXPIRED_PATIENCE = 4;
-
     /**
      * Commands that were forwarded together. They have arrived once the last of them has arrived.
      *
@@ -73,7 +70,7 @@ final class ForwardPacer {
             long tookNanos = nowNanos - first.sentNanos();
             if (hasArrived(first, nowNanos)) {
                 window.onDelivered(tookNanos, first.bytesAhead() + first.bytes(), first.bytesAhead() == 0);
-            } else if (mayBeInTransit(first, nowNanos)) {
+            } else if (mayBeInTransit(first)) {
                 boolean isOverdue = bytes > ByteWindow.BYTES_MIN && tookNanos > window.overdueNanos();
                 return isOverdue ? 0 : window.bytesMax() - bytes;
             }
@@ -87,15 +84,24 @@ final class ForwardPacer {
         return isConfirmed(last) || (last.isOver() && last.deadlineNanos() - nowNanos > 0);
     }
 
-    private boolean mayBeInTransit(Flight flight, long nowNanos) {
-        ProposeCall<?> last = flight.last();
-        if (last.forward() == 0 || last.sentNanos() != flight.sentNanos()) {
-            return false; // it was never sent, was refused, or was found to be lost
+    /** A call that has expired still occupies the link, unlike one that was never sent, refused or found to be lost. */
+    private static boolean mayBeInTransit(Flight flight) {
+        return flight.last().forward() != 0 && flight.last().sentNanos() == flight.sentNanos();
+    }
+
+    /**
+     * Gives up the overdue flights that can no longer be in transit. Their commands may be resent much later or never,
+     * and must not hold up the others meanwhile.
+     */
+    void forgetLost(LeaderLink link, long nowNanos) {
+        for (Flight first = flights.peek(); first != null; first = flights.peek()) {
+            if (hasArrived(first, nowNanos)
+                    || nowNanos - first.sentNanos() <= window.overdueNanos()
+                    || !link.isLost(first.sentNanos(), first.last().forwardBytes())) {
+                return;
+            }
+            bytes -= flights.remove().bytes();
         }
-        // A call that has expired still occupies the link. But it is not resent, and may never get a receipt.
-        return !last.isOver()
-                || (nowNanos - flight.sentNanos() < EXPIRED_PATIENCE * window.overdueNanos()
-                        && flights.stream().noneMatch(later -> hasArrived(later, nowNanos)));
     }
 
     /** Forgets everything, because the leader has changed. */

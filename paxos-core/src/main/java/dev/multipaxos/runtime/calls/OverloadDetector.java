@@ -4,7 +4,8 @@ package dev.multipaxos.runtime.calls;
  * Tells an overload from a burst ({@code docs/decisions/0081}). A long queue alone is no overload: a burst drains, and
  * callers that wait for their results limit themselves. The leader is overloaded once the queue has kept making
  * commands fail for several periods in a row, although commands were being applied. It remains overloaded while it has
- * to refuse commands, or while the queue keeps growing. An instance exists only while there is a backlog. Owned by the event loop.
+ * to refuse commands, or while the queue keeps growing. An instance exists only while there is a backlog. Owned by the
+ * event loop.
  */
 final class OverloadDetector {
     /** A period lasts at least this long, and until {@link #PERIOD_COMMANDS} commands were applied. */
@@ -12,7 +13,7 @@ final class OverloadDetector {
 
     private static final int PERIOD_COMMANDS = 2;
 
-    /** An overload begins or ends after this many periods. */
+    /** An overload begins or ends after the time of this many periods. */
     private static final int PERIODS = 4;
 
     /** A period counts as overloaded if more than one command fails per this many applied commands. */
@@ -33,7 +34,7 @@ final class OverloadDetector {
     private long failed;
     private long emptyNanos;
 
-    private int failingPeriods;
+    private long failingNanos; // the length of the consecutive failing periods, each counted as at most two short ones
     private long peakCommands; // the longest queue at the end of a period, since the last period with failures
     private long overloadedUntilNanos;
     private long queueNanos = QUEUE_NANOS_MIN;
@@ -67,7 +68,7 @@ final class OverloadDetector {
         boolean wasStarved = emptyNanos > lengthNanos / 10;
         measure((double) applied / lengthNanos, wasStarved);
         boolean wasFailing = failed * APPLIED_PER_FAILURE > applied && emptyNanos < lengthNanos / 4 * 3;
-        failingPeriods = wasFailing ? failingPeriods + 1 : 0;
+        failingNanos = wasFailing ? failingNanos + Math.min(lengthNanos, 2 * PERIOD_NANOS) : 0;
         if (isOverloaded(nowNanos)) {
             queueNanos = wasStarved && wasFailing
                     ? Math.min(QUEUE_NANOS_MAX, 2 * queueNanos)
@@ -76,7 +77,7 @@ final class OverloadDetector {
         // An ordered session is refused until its commands have ended. Its share may then take long to fill again.
         boolean hasGrown = (waiting - peakCommands) * APPLIED_PER_FAILURE > applied;
         peakCommands = wasFailing ? waiting : Math.max(peakCommands, waiting);
-        if (failingPeriods >= PERIODS || ((wasFailing || hasGrown) && isOverloaded(nowNanos))) {
+        if (failingNanos >= PERIODS * PERIOD_NANOS || ((wasFailing || hasGrown) && isOverloaded(nowNanos))) {
             overloadedUntilNanos = nowNanos + PERIODS * Math.max(PERIOD_NANOS, (long) (PERIOD_COMMANDS / rate));
         }
         startNanos = nowNanos;

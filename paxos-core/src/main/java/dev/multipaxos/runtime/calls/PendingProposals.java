@@ -355,6 +355,7 @@ public final class PendingProposals {
      */
     public void retry(long nowNanos, LeaderLink link) {
         linkDelayNanos = link.delayNanos();
+        forwards.forgetLost(link, nowNanos);
         Set<Long> confirmed = forwards.takeConfirmed();
         session.forEach(call -> {
             if (!call.isInFlight()) {

@@ -16,7 +16,7 @@ class CommandQueueTest {
     private static final long MILLI = 1_000_000;
     private static final long UNKNOWN = 0;
 
-    private record Sender(long timeoutNanos) implements Batcher.Origin {
+    private record Sender(long timeoutNanos, boolean sheds) implements Batcher.Origin {
         @Override
         public void proposed(int bytes) {}
 
@@ -28,6 +28,7 @@ class CommandQueueTest {
     private final RequestBudget requestBudget = new RequestBudget(1, 1);
     private final CommandQueue queue = new CommandQueue(requestBudget, () -> false, run -> refused.add(text(run)));
     private long nowNanos;
+    private boolean sheds;
 
     private static String text(QueuedCommands entry) {
         QueuedCommands.Run run = Objects.requireNonNull(entry.run());
@@ -37,7 +38,7 @@ class CommandQueueTest {
     }
 
     private void add(long timeoutNanos, List<Command> commands) {
-        queue.add(new QueuedCommands(Commands.encode(commands), commands.size(), new Sender(timeoutNanos)));
+        queue.add(new QueuedCommands(Commands.encode(commands), commands.size(), new Sender(timeoutNanos, sheds)));
         queue.review(0, nowNanos);
     }
 
@@ -114,6 +115,37 @@ class CommandQueueTest {
             queue.review(1, nowNanos);
             queue.publish(new LogPacer(), 0, nowNanos);
         }
+    }
+
+    /** Applies 100 commands per second for 2 s, while session 5 sends one command in each of the given intervals. */
+    private void serveSheddingSession(int firstSequence, int everyMillis) {
+        sheds = true;
+        for (int millis = 0; millis < 2_000; millis += 10) {
+            if (millis % everyMillis == 0) {
+                add(10_000 * MILLI, work(5, 1, firstSequence + millis / everyMillis));
+            }
+            nowNanos += 10 * MILLI;
+            queue.take(1);
+            queue.review(1, nowNanos);
+        }
+    }
+
+    @Test
+    void a_sender_that_sheds_because_of_its_long_queue_here_starts_an_overload() {
+        add(10_000 * MILLI, work(5, 1, LongStream.rangeClosed(1, 400).toArray()));
+
+        serveSheddingSession(401, 10);
+
+        assertThat(queue.count()).isLessThanOrEqualTo(21);
+    }
+
+    @Test
+    void a_sender_that_sheds_for_another_reason_does_not_end_the_burst_of_another_session() {
+        add(10_000 * MILLI, work(6, 1, LongStream.rangeClosed(1, 400).toArray()));
+
+        serveSheddingSession(1, 100);
+
+        assertThat(refused).isEmpty();
     }
 
     @Test
