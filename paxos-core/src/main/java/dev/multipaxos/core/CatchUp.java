@@ -58,6 +58,11 @@ final class CatchUp {
         return chosenUpTo.max();
     }
 
+    /** Returns whether this node lacks more chosen slots than a leader can have in flight. */
+    boolean isFarBehind() {
+        return known() - learner.chosenUpTo() > parameters.alpha();
+    }
+
     /** Discards the reports of the member in this seat. */
     void forget(int seat) {
         chosenUpTo.forget(seat);

@@ -5,8 +5,8 @@ import java.util.List;
 
 /**
  * Evicts slots from memory ({@code docs/internals/protocol.md} §6). A member <i>holds</i> a slot once it has stored the
- * slot durably and applied it. Normally a slot is evicted when all members hold it. If memory is over budget, a slot is
- * evicted as soon as this node holds it. Evicted slots remain on disk.
+ * slot durably and applied it. Normally a slot is evicted when all members hold it. If memory is over budget, or this
+ * node is far behind, a slot is evicted as soon as this node holds it. Evicted slots remain on disk.
  */
 final class Compaction {
 
@@ -213,9 +213,13 @@ final class Compaction {
      * evicted soon.
      */
     void shed(Effects effects) {
-        long done = learner.executed();
-        reportToSelf(done, effects);
-        log.dropUpTo(Math.min(done, holdsOf(self)));
+        reportToSelf(learner.executed(), effects);
+        dropHeld();
+    }
+
+    /** Evicts all slots that this node holds, even if other members still need them. */
+    void dropHeld() {
+        log.dropUpTo(Math.min(learner.executed(), holdsOf(self)));
     }
 
     private boolean isOverBudget() {

@@ -491,7 +491,10 @@ public final class Replica {
             if (election.leaderBallot().isBelow(ballot)) {
                 compaction.onNewLeader();
             }
-            election.onLeader(ballot);
+            // A message that the TakeOver has overtaken must not end the campaign, because its sender no longer leads.
+            if (!ballot.equals(election.released())) {
+                election.onLeader(ballot);
+            }
             catchUp.note(from, chosenUpTo);
         }
 
@@ -520,6 +523,9 @@ public final class Replica {
                 compaction.clearAsLeader();
             } else if (from == self) {
                 compaction.drop();
+                if (catchUp.isFarBehind()) {
+                    compaction.dropHeld(); // Each round trip fetches only as many slots as the ring has room for.
+                }
             }
             catchUp.onCapacityFreed(effects);
         }

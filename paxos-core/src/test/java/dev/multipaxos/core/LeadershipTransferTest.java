@@ -186,6 +186,23 @@ class LeadershipTransferTest {
     }
 
     @Test
+    void a_lagging_target_still_campaigns_after_a_message_that_take_over_has_overtaken() {
+        lead();
+        cluster.step(1, new Input.HandOver(2));
+        TakeOver wanted = (TakeOver) sent(TakeOver.class);
+        cluster.network.clear();
+        long chosen = cluster.replica(2).chosenUpTo() + 1;
+        Message late = new Message.Heartbeat(wanted.ballot(), chosen, 0, 0, 0, 0);
+        cluster.step(2, new Input.Received(1, late));
+        cluster.step(2, new Input.Received(1, wanted));
+
+        cluster.step(2, new Input.Received(1, late));
+        cluster.step(2, new Input.Received(1, new Message.CatchUpReply(chosen, List.of(Value.NO_OP), chosen)));
+
+        assertThat(cluster.network).extracting(Cluster.Flight::message).hasAtLeastOneElementOfType(Prepare.class);
+    }
+
+    @Test
     void a_removed_leader_transfers_leadership_when_it_is_no_longer_needed() {
         lead();
         cluster.step(
