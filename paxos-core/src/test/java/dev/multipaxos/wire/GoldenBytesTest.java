@@ -216,7 +216,7 @@ class GoldenBytesTest {
                 all,
                 "Fitness",
                 new ControlMessage.Fitness(
-                        new ControlMessage.Fitness.Purpose(true, true, true, 2),
+                        new ControlMessage.Fitness.Purpose(true, true, true, false, 2),
                         true,
                         new ControlMessage.Fitness.Apply(3, 4, 5, 6, 7, true),
                         new ControlMessage.Fitness.Machine(8, 9, Map.of(2, 10L)),

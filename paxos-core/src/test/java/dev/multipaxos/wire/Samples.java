@@ -291,7 +291,11 @@ final class Samples {
         }
         return new ControlMessage.Fitness(
                 new ControlMessage.Fitness.Purpose(
-                        random.nextBoolean(), random.nextBoolean(), random.nextBoolean(), random.nextInt(9)),
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        random.nextInt(9)),
                 random.nextBoolean(),
                 new ControlMessage.Fitness.Apply(
                         number(), number(), number(), number(), number(), random.nextBoolean()),

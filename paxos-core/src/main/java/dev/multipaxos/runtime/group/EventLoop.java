@@ -281,9 +281,13 @@ public final class EventLoop {
         return parts.batcher().propose(driver, nowNanos) || raised;
     }
 
-    /** Advances the protocol's time by the given number of ticks, which may be zero. */
-    public void pass(long ticks, long nowNanos) {
-        parts.flow().updateTimeouts(driver);
+    /**
+     * Advances the protocol's time by the given number of ticks, which may be zero.
+     *
+     * @param stretch the factor by which this member's ticks are currently rarer than they should be
+     */
+    public void pass(long ticks, int stretch, long nowNanos) {
+        parts.flow().updateTimeouts(driver, stretch);
         for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
             driver.handle(TICK);
         }

@@ -271,7 +271,6 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.flow().onResponsePending(from, notice, parts.driver());
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
-            parts.fitness().onForward(forward.commands().length());
             parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
             parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);

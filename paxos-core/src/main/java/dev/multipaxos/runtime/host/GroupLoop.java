@@ -83,11 +83,11 @@ final class GroupLoop {
      * Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks
      * deadlines.
      */
-    void visit(int ticks, int slotsInFlightMax) {
+    void visit(int ticks, int tickStretch, int slotsInFlightMax) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
         loop.deliverEvents(false);
         loop.pollMonitors();
-        loop.pass(ticks, loop.nowNanos());
+        loop.pass(ticks, tickStretch, loop.nowNanos());
         loop.sweep(loop.nowNanos());
         loop.submitAndFlush();
         mayHaveCalls = true;

@@ -53,6 +53,12 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
      */
     private static final int CROWD = 16;
 
+    /**
+     * When the peers respond slowly, the interval between visits may grow by one heartbeat interval for this many awake
+     * groups. Fewer visits cause no overload, and delaying them would only delay elections and catch-up.
+     */
+    private static final int CHEAP_VISITS = 256;
+
     private static final long SECOND_NANOS = 1_000_000_000;
 
     /**
@@ -224,7 +230,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             return;
         }
         beatNanos = nowNanos;
-        visitNanos = heartbeatNanos * peers.lagBeats();
+        visitNanos = heartbeatNanos * Math.min(peers.lagBeats(), 1 + tickScheduler.awake() / CHEAP_VISITS);
         DiskSpace space = parts.journal().space();
         peers.beat(
                 leaderBalancer.load(),
@@ -357,6 +363,11 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     /** {@return the milliseconds for which the host has been running} Any thread may call this. */
     long runningMillis() {
         return runningNanos / 1_000_000;
+    }
+
+    /** {@return the factor by which the groups' ticks are rarer than they should be} */
+    int tickStretch() {
+        return (int) (visitNanos / heartbeatNanos);
     }
 
     int heartbeatTicks() {

@@ -85,8 +85,8 @@ final class Quiescence {
         }
         if (replica.leader() != 0 && !isInTouch(replica.leader())) {
             node.driver().handle(new Input.LeaderLost(false));
-            isOrphaned = true;
         }
+        isOrphaned |= replica.leader() == 0; // This includes a leader that has stepped down for lack of a quorum.
     }
 
     /**

@@ -183,7 +183,7 @@ final class RunningGroup {
         if (watchesDisk || !loop.isDiskHealthy() || isMoving) {
             watchesDisk = !loop.isDiskHealthy() || room != DiskSpace.Level.PLENTY;
             closePath();
-            node.visit(0, slotsInFlightMax());
+            node.visit(0, loop.tickStretch(), slotsInFlightMax());
             loop.tickScheduler().wake(place);
         } else {
             node.turn(path == null ? slotsInFlightMax() : path.beginTurn());
@@ -302,7 +302,7 @@ final class RunningGroup {
         if (rests || holdsTooMuch()) {
             node.handle(new Input.Shed());
         }
-        node.visit(!rests && quiescence.advise() ? loop.heartbeatTicks() : 0, slotsInFlightMax());
+        node.visit(!rests && quiescence.advise() ? loop.heartbeatTicks() : 0, loop.tickStretch(), slotsInFlightMax());
         afterTurn(false);
         if (replica.isLeader() && (parts.leaderFitness().isStalled() || replica.isHandingOver())) {
             loop.tickScheduler().wake(place); // Further commands must not excuse the group from its next visit.

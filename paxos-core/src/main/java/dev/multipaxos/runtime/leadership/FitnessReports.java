@@ -97,19 +97,14 @@ public final class FitnessReports {
         return machine;
     }
 
-    /** {@return whether the process must hold back its proposals, because it is measuring its links} */
+    /** {@return whether the process must hold back its proposals, because it or a peer is measuring its links} */
     public boolean holdsProposals() {
-        return machine.drain().isActive();
+        return machine.drain().holdsCommands();
     }
 
     /** {@return whether this member must forward no commands now, because the leader is measuring its links} */
     public boolean holdsForwards() {
         return machine.drain().holdsCommandsFor(processOf(replica.leader()));
-    }
-
-    /** Records the arrival of a forward that is large enough to have delayed reports on a slow link. */
-    void onLargeForward() {
-        machine.drain().onForward(clock.nowNanos());
     }
 
     /** {@return how long the oldest slot that is chosen and not applied has waited} Any thread may call this. */
@@ -185,7 +180,9 @@ public final class FitnessReports {
         }
         if (report.purpose().wantsResponse()) {
             gauge.update(machine.applyShare(), nowNanos);
-            send(from, Purpose.INFORM);
+            boolean isDrained = report.purpose().drains()
+                    && machine.drain().isDrainedFor(from, parts.outbox().links());
+            send(from, isDrained ? Purpose.DRAINED : Purpose.INFORM);
         }
     }
 

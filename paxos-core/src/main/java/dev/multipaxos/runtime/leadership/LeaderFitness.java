@@ -40,8 +40,6 @@ public final class LeaderFitness {
     /** An appointment or an offer lapses unless it takes effect within this many windows. */
     private static final int PENDING_WINDOWS = 5;
 
-    private static final int LARGE_FORWARD_BYTES = 2 << 10;
-
     private record Comparison(Cause cause, int better) {}
 
     private final int self;
@@ -110,13 +108,6 @@ public final class LeaderFitness {
             if (nowNanos - offeredNanos < PENDING_WINDOWS * rules.windowNanos()) {
                 completeOffer(from, nowNanos);
             }
-        }
-    }
-
-    /** Records that another member has forwarded commands of this size. */
-    public void onForward(int bytes) {
-        if (bytes >= LARGE_FORWARD_BYTES) {
-            reports.onLargeForward();
         }
     }
 
@@ -285,7 +276,7 @@ public final class LeaderFitness {
         if (other == null || !isBetter(other, own, found.cause())) {
             comparison = null;
         } else if (reports.recent(found.better(), nowNanos) != null) {
-            reports.sendToAll(new Fitness.Purpose(false, false, false, transfers.count(nowNanos)));
+            reports.sendToAll(new Fitness.Purpose(false, false, false, false, transfers.count(nowNanos)));
             transfer(SlowdownText.worse(reports, found.cause(), own, other), List.of(other.member()));
         } else if (nowNanos - requestedNanos >= rules.periodNanos()) {
             request(nowNanos);

@@ -3,16 +3,18 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures distances while the links carry no commands of this process's leaders. Commands can fill a leader's links,
+ * Measures distances while the links carry no commands. Commands can fill a leader's links,
  * which then look long, and would look just as long to its successor. So before a leader leaves because of distance:
  *
  * <ol>
- *   <li>Its process holds back proposals, and asks its peers to hold back the commands that they forward to it.
- *   <li>It waits until the earlier proposals have left, and the peers' responses have followed their earlier commands.
+ *   <li>Its process holds back proposals, and asks its peers to hold back their proposals and forwards.
+ *   <li>It waits until probes have shown, to it and to its peers, that the earlier frames have arrived.
  *   <li>It measures the round trips, and resumes without waiting for the result.
  * </ol>
  *
@@ -23,20 +25,22 @@ final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
     private static final int VALID_WINDOWS = 10;
 
-    /** A drain that lasts this many windows ends without a result. */
+    /** A drain that lasts this many windows and two round trips ends without a result. */
     private static final int WINDOWS_MAX = 2;
+
+    private record Hold(long sinceNanos, long untilNanos) {}
 
     private final FitnessRules rules;
     private final Map<Integer, DistanceTracker> links;
     private final TransferRateLimit drains;
-    private final Map<Integer, Long> heldUntilNanos = new TreeMap<>(); // The peers that are draining their links.
+    private final Map<Integer, Hold> holds = new TreeMap<>(); // The peers that are draining their links.
+    private final Set<Integer> drainedPeers = new TreeSet<>(); // The peers whose links to this process are empty.
     private boolean isActive;
     private boolean hasResult;
     private long begunNanos;
     private long roundTripNanos;
     private long rivalNanos; // The distance of the would-be successor from its quorum.
     private long askedNanos; // When the peers were last asked to hold back their commands.
-    private long quietNanos; // The earliest time at which the links can be empty.
 
     LinkDrain(FitnessRules rules, Map<Integer, DistanceTracker> links) {
         this.rules = rules;
@@ -54,38 +58,29 @@ final class LinkDrain {
             roundTripNanos = quorumNanos;
             rivalNanos = successorNanos;
             begunNanos = nowNanos;
-            quietNanos = nowNanos + rules.periodNanos() / 4;
+            drainedPeers.clear();
             askedNanos = nowNanos - rules.periodNanos();
         }
     }
 
-    boolean isActive() {
-        return isActive;
-    }
-
-    /**
-     * Prolongs the drain, because forwarded commands are still arriving. A peer's response may overtake long frames,
-     * and the next one of those may take as long as it delays the responses.
-     */
-    void onForward(long nowNanos) {
-        if (isActive) {
-            quietNanos = nowNanos + Math.max(quietNanos - nowNanos, 2 * roundTripNanos);
-        }
+    /** {@return whether this process or one of its peers is draining its links} */
+    boolean holdsCommands() {
+        return isActive || !holds.isEmpty();
     }
 
     /** Advances the drain. Returns the report that the caller must send to all peers before it proposes, if any. */
     @Nullable
     Purpose advance(PeerLinks transit, long nowNanos) {
-        heldUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
+        holds.values().removeIf(hold -> nowNanos - hold.untilNanos() >= 0);
         if (!isActive) {
             return null;
         }
-        hasResult = nowNanos - quietNanos >= 0;
+        hasResult = true;
         links.forEach((peer, link) -> hasResult &= link.recentNanos() / 2 > roundTripNanos
-                || (transit.isDrained(peer, begunNanos) && link.hasConfirmed(begunNanos)));
+                || (transit.isDrained(peer, begunNanos) && drainedPeers.contains(peer)));
         boolean isNear =
                 links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
-        if (hasResult || isNear || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos()) {
+        if (hasResult || isNear || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos) {
             isActive = false;
             links.values().forEach(link -> link.onDrained(begunNanos, nowNanos));
             return Purpose.REQUEST;
@@ -108,14 +103,23 @@ final class LinkDrain {
 
     void onReport(int peer, Purpose purpose, long nowNanos) {
         if (purpose.drains()) {
-            heldUntilNanos.put(peer, nowNanos + 2 * rules.periodNanos());
+            Hold hold = holds.get(peer);
+            holds.put(peer, new Hold(hold == null ? nowNanos : hold.sinceNanos(), nowNanos + 2 * rules.periodNanos()));
         } else if (purpose.wantsResponse()) {
-            heldUntilNanos.remove(peer);
+            holds.remove(peer);
+        } else if (purpose.isDrained() && isActive) {
+            drainedPeers.add(peer);
         }
     }
 
     /** {@return whether a peer has asked that no commands be forwarded to it} */
     boolean holdsCommandsFor(int peer) {
-        return !heldUntilNanos.isEmpty() && heldUntilNanos.containsKey(peer);
+        return !holds.isEmpty() && holds.containsKey(peer);
+    }
+
+    /** {@return whether everything that was sent to a peer before its request has arrived} */
+    boolean isDrainedFor(int peer, PeerLinks transit) {
+        Hold hold = holds.get(peer);
+        return hold != null && transit.isDrained(peer, hold.sinceNanos());
     }
 }

@@ -157,7 +157,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         }
         if (due > 0) {
             tickedNanos += due * tickNanos;
-            loop.pass(Math.min(due, ticksPerTurnMax), nowNanos);
+            loop.pass(Math.min(due, ticksPerTurnMax), 1, nowNanos);
             loop.probeLinks();
         }
         if (nowNanos - sweptNanos >= SWEEP_NANOS) {

@@ -7,9 +7,11 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Message.Accept;
 import dev.multipaxos.core.Message.CatchUpReply;
 import dev.multipaxos.core.Message.CatchUpRequest;
+import dev.multipaxos.core.Message.Heartbeat;
 import dev.multipaxos.core.Message.HeartbeatAck;
 import dev.multipaxos.core.Message.Prepare;
 import dev.multipaxos.core.Message.Promise;
+import dev.multipaxos.core.Message.TakeOver;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
@@ -46,6 +48,7 @@ public final class FlowControl implements Driver.Network {
     private @Nullable SentSlots promise;
     private Ballot promiseBallot = Ballot.ZERO;
     private int responseTicks;
+    private @Nullable Heartbeat lastHeartbeat;
 
     /**
      * Creates the flow control of one member of a group.
@@ -72,6 +75,11 @@ public final class FlowControl implements Driver.Network {
             }
         } else if (message instanceof CatchUpReply reply && !reply.values().isEmpty()) {
             sendChosen(to, reply);
+        } else if (message instanceof Heartbeat heartbeat) {
+            lastHeartbeat = heartbeat;
+            outbox.offer(to, heartbeat);
+        } else if (message instanceof TakeOver takeOver) {
+            handOver(to, takeOver);
         } else if (message instanceof CatchUpRequest && links.link(to).awaitsFirstSample()) {
             return; // Without the round trip, the protocol would soon ask another member for the same slots.
         } else if (outbox.offer(to, message) && message instanceof Promise chunk) {
@@ -91,6 +99,24 @@ public final class FlowControl implements Driver.Network {
         boolean isQueued = outbox.offer(to, accept);
         link.afterWindowed(links.nowNanos());
         return isQueued;
+    }
+
+    /**
+     * Sends a {@code TakeOver} after the proposals that wait for the window. The last heartbeat has passed them, so it
+     * is repeated to tell the successor that they are chosen. Otherwise the successor would have to fetch them.
+     */
+    private void handOver(int to, TakeOver takeOver) {
+        SendWindow window = links.link(to).window();
+        Heartbeat heartbeat = lastHeartbeat;
+        Runnable send = () -> {
+            if (heartbeat != null) {
+                outbox.offer(to, heartbeat);
+            }
+            outbox.offer(to, takeOver);
+        };
+        if (window.isEmpty() || !window.keep(HEADER_BYTES, send)) {
+            outbox.offer(to, takeOver);
+        }
     }
 
     private void sendChosen(int to, CatchUpReply reply) {
@@ -187,20 +213,27 @@ public final class FlowControl implements Driver.Network {
     /**
      * Tells the protocol how long a response takes, if that has changed. A follower that is up to date depends only on
      * its leader. Any other member may need the most distant one.
+     *
+     * @param stretch the factor by which the member's ticks are rarer than they should be
      */
-    public void updateTimeouts(Driver driver) {
+    public void updateTimeouts(Driver driver, int stretch) {
         Replica replica = driver.replica();
         boolean follows = replica.leader() != 0 && !replica.isLeader() && replica.knownUpTo() == replica.chosenUpTo();
-        int ticks = (int) ((follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax()) / tickNanos);
+        long nanos = follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax();
+        // A burst fills a link's buffer faster than the estimate follows. That delays a heartbeat once, but the
+        // response that keeps the leader from stepping down twice.
+        nanos += replica.isLeader() ? Math.min(2 * nanos, electionNanos / 2) : 0;
+        int ticks = (int) (nanos / tickNanos / stretch);
         if (ticks != responseTicks) {
             responseTicks = ticks;
             driver.handle(new Input.ResponseTime(ticks));
         }
     }
 
-    /** Forgets the members that have left the group. Called periodically. */
+    /** Forgets the members that have left the group, and advances the questions about slots. Called periodically. */
     public void sweep(Replica replica) {
         followers.removeIf(follower -> replica.register().isRemoved(follower.member()));
+        followers.forEach(follower -> follower.values().sweep(links.nowNanos()));
     }
 
     private FollowerFlow follower(int member) {

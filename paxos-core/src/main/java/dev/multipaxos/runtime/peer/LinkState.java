@@ -151,7 +151,7 @@ final class LinkState {
         }
         return isSettled(sinceNanos, Integer.MAX_VALUE, nowNanos)
                 && longFrames.answeredUpToNanos == longFrames.probedNanos
-                && window.hasSent(window.offeredUpTo());
+                && window.isEmpty();
     }
 
     /** Records that a settled frame had no response, so that the next probe is worth its cost. */

@@ -78,6 +78,11 @@ final class SendWindow {
         return offeredUpTo;
     }
 
+    /** {@return whether no frame waits} */
+    boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
     boolean hasSent(long position) {
         return sentUpTo >= position;
     }

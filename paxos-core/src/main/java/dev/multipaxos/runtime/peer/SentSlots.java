@@ -77,6 +77,13 @@ final class SentSlots {
         return true;
     }
 
+    /** Asks for the probe as soon as the batch has left the window, because the next question may come much later. */
+    void sweep(long nowNanos) {
+        if (windowPosition != 0 && !batch.isEmpty()) {
+            boolean unused = isBatchSettled(nowNanos);
+        }
+    }
+
     private boolean isBatchSettled(long nowNanos) {
         if (!link.window().hasSent(windowPosition)) {
             return false;

@@ -186,16 +186,19 @@ public sealed interface ControlMessage {
          * What the report asks of its receiver.
          *
          * @param appoints whether an operator has asked the sender to transfer its leadership to the receiver
-         * @param drains whether the sender is measuring its links, so that the receiver should briefly forward no
-         *     commands to it
+         * @param drains whether the sender is measuring its links, so that the receiver should briefly neither
+         *     propose nor forward commands
+         * @param isDrained whether the sender has done so, and its earlier frames have reached the receiver
          * @param transfers if the sender is about to give up its leadership because it is slow or distant, the number
          *     of such transfers in the group's recent past, including this one; otherwise 0
          */
-        public record Purpose(boolean wantsResponse, boolean appoints, boolean drains, int transfers) {
-            public static final Purpose INFORM = new Purpose(false, false, false, 0);
-            public static final Purpose REQUEST = new Purpose(true, false, false, 0);
-            public static final Purpose APPOINT = new Purpose(false, true, false, 0);
-            public static final Purpose DRAIN = new Purpose(true, false, true, 0);
+        public record Purpose(
+                boolean wantsResponse, boolean appoints, boolean drains, boolean isDrained, int transfers) {
+            public static final Purpose INFORM = new Purpose(false, false, false, false, 0);
+            public static final Purpose REQUEST = new Purpose(true, false, false, false, 0);
+            public static final Purpose APPOINT = new Purpose(false, true, false, false, 0);
+            public static final Purpose DRAIN = new Purpose(true, false, true, false, 0);
+            public static final Purpose DRAINED = new Purpose(false, false, false, true, 0);
         }
 
         /**

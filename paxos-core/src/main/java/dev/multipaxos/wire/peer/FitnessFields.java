@@ -22,6 +22,7 @@ final class FitnessFields {
                 .setWantsResponse(report.purpose().wantsResponse())
                 .setAppoints(report.purpose().appoints())
                 .setDrains(report.purpose().drains())
+                .setIsDrained(report.purpose().isDrained())
                 .setTransfers(report.purpose().transfers())
                 .setMayLead(report.mayLead())
                 .setExecutedUpTo(report.apply().executedUpTo())
@@ -44,8 +45,9 @@ final class FitnessFields {
     static Fitness read(CodedInputStream in) throws IOException {
         PeerProto.Fitness proto = HeaderFields.readMessage(in, FITNESS);
         return new Fitness(
-                new Fitness.Purpose(proto.getWantsResponse(), proto.getAppoints(), proto.getDrains(), (int)
-                        HeaderFields.notNegative("the number of transfers", proto.getTransfers())),
+                new Fitness.Purpose(
+                        proto.getWantsResponse(), proto.getAppoints(), proto.getDrains(), proto.getIsDrained(), (int)
+                                HeaderFields.notNegative("the number of transfers", proto.getTransfers())),
                 proto.getMayLead(),
                 new Fitness.Apply(
                         HeaderFields.notNegative("the last executed slot", proto.getExecutedUpTo()),

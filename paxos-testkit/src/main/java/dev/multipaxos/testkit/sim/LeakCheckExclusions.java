@@ -52,7 +52,7 @@ final class LeakCheckExclusions {
             runtime.leadership.FitnessReports received
             runtime.leadership.LagTracker marks
             runtime.leadership.LeaderFitness offeredTo windows
-            runtime.leadership.LinkDrain links
+            runtime.leadership.LinkDrain links drainedPeers
             runtime.leadership.MachineMonitor *
             runtime.leadership.SlowdownDetector *
             runtime.leadership.TransferRateLimit count

@@ -44,6 +44,11 @@ final class EfficiencyTrial {
         run(List.of("nodes"), scenario);
     }
 
+    /** Runs a scenario that needs many groups. */
+    static void runOnHosts(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+        run(List.of("hosts"), scenario);
+    }
+
     private static void run(List<String> kinds, BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
         long first = Long.getLong("efficiency.first", 1);
         List<String> failures = new ArrayList<>();

@@ -1,0 +1,90 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
+import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+
+import dev.multipaxos.core.Replica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Several hosts lead groups, so their commands fill both directions of a link. {@link EfficiencyTrial} describes how to
+ * select seeds and parameters.
+ */
+class HostLinkEfficiencyTest {
+
+    private static final int COMMAND_BYTES = 4_096;
+    private static final long BYTES_PER_SECOND = 500_000;
+
+    /** Sets the preferred leader of each group, where 0 stands for none, and gives the leaders time to move. */
+    private static void prefer(ResourceCluster cluster, IntUnaryOperator leader, int seconds) {
+        IntStream.range(0, cluster.groups())
+                .mapToObj(group -> ((ResourceHost) cluster.node(1)).prefer(group, leader.applyAsInt(group)))
+                .toList()
+                .forEach(cluster::await);
+        cluster.pass(seconds * SECOND);
+    }
+
+    private static int leaderOf(ResourceCluster cluster, int group) {
+        for (ResourceProcess host : cluster.nodes()) {
+            Replica replica = host.replica(group);
+            if (replica != null && replica.isLeader()) {
+                return host.id();
+            }
+        }
+        return 1;
+    }
+
+    /** Keeps commands outstanding for some time, at the leaders of all groups in turn. */
+    private static void load(ResourceCluster cluster, long outstanding, int seconds) {
+        List<Calls.Call> open = new ArrayList<>();
+        int group = 0;
+        for (long until = cluster.now() + seconds * SECOND; cluster.now() < until; cluster.pass(20 * MILLI)) {
+            open.removeIf(call -> call.endedAt >= 0);
+            for (; open.size() < outstanding; group = (group + 1) % cluster.groups()) {
+                open.add(cluster.propose(leaderOf(cluster, group), group, COMMAND_BYTES));
+            }
+        }
+        cluster.awaitCalls();
+    }
+
+    @Test
+    void leaders_are_balanced_on_full_links_without_failed_calls() {
+        EfficiencyTrial.runOnHosts((trial, cluster) -> {
+            long roundTrip = trial.draw("rttMillis", 200, 300) * MILLI;
+            cluster.roundTrip(roundTrip);
+            cluster.limitLinks(BYTES_PER_SECOND, 250 * MILLI);
+            cluster.start(30);
+            prefer(cluster, group -> group < 9 ? 1 : group < 14 ? 2 : 3, 12);
+            prefer(cluster, group -> 0, 0);
+            int elections = cluster.elections();
+
+            load(cluster, 3 * 2 * BYTES_PER_SECOND * roundTrip / SECOND / COMMAND_BYTES, 15);
+
+            trial.atLeast("transfers", cluster.elections() - elections, 1);
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+        });
+    }
+
+    @Test
+    void no_leader_looks_distant_because_of_the_commands_of_other_leaders() {
+        EfficiencyTrial.runOnHosts((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 40, 100) * MILLI);
+            cluster.limitLinks(BYTES_PER_SECOND / 2, trial.draw("queueMillis", 30, 250) * MILLI);
+            cluster.start(4);
+            // The catalog has no preferred leader, so only its distance could move it.
+            int first = trial.draw("first", 1, 3);
+            int leading = trial.draw("leading", 1, 3);
+            prefer(cluster, group -> (first + group % leading) % 3 + 1, 5);
+            int elections = cluster.elections();
+
+            load(cluster, 60L * leading, 20);
+
+            trial.atMost("elections", cluster.elections() - elections, 0);
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+        });
+    }
+}
