@@ -114,25 +114,15 @@ class PendingProposalsTest {
     @Test
     void a_lost_forward_holds_up_no_other_command_while_it_waits_for_its_retry() {
         long second = 1_000_000_000;
-        PendingProposals patient = new PendingProposals(session, () -> 1, 60 * second, SessionRules.STANDARD, 0);
-        RequestBudget budget = new RequestBudget(100, 1 << 20);
-        Bytes large = Bytes.wrap(new byte[40_000]);
-        for (int i = 0; i < 3; i++) {
-            assertThat(budget.enter(1, large.length())).isTrue();
-            patient.add(new ProposeCall<>(budget, large, Codec.utf8(), Long.MAX_VALUE));
-        }
-        patient.submit(leader, 0);
-        patient.onOpened(1, SESSION);
-        leader.taken.clear();
-        leader.forward = 9;
-        patient.submit(leader, 0);
-        patient.submit(leader, second);
-        assertThat(leader.taken).extracting(Command::sequence).containsExactly(1L, 2L);
+        ForwardPacer forwards = new ForwardPacer();
+        ProposeCall<String> lost = added();
+        lost.forwarded(9, 0);
+        forwards.onSent(lost, 40_000, 0);
+        assertThat(forwards.room(second)).isZero();
 
-        patient.retry(second);
-        patient.submit(leader, second);
+        forwards.forgetLost(LeaderLink.UNMEASURED, second);
 
-        assertThat(leader.taken).extracting(Command::sequence).containsExactly(1L, 2L, 3L);
+        assertThat(forwards.room(second)).isPositive();
     }
 
     @Test
