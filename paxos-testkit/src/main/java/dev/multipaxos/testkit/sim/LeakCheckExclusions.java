@@ -42,7 +42,7 @@ final class LeakCheckExclusions {
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             PaxosNode$Builder *
-            runtime.calls.Batcher slotsInFlightMax
+            runtime.calls.Batcher grownBytesMax slotsInFlightMax
             runtime.node.NodeThreads applications jobs
             runtime.store.StoreLifecycle users
             # fitness, which keeps measurements and the last report of each peer
@@ -76,7 +76,7 @@ final class LeakCheckExclusions {
             storage.verify.SnapshotScrub *
             storage.io.ReadBuffer *
             # flow control, which keeps a fixed amount of state for each peer
-            runtime.peer.FlowControl followers responseTicks
+            runtime.peer.FlowControl followers lastHeartbeat responseTicks
             runtime.peer.FollowerFlow answerBytes
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
