@@ -100,6 +100,7 @@ public final class Batcher {
     private final LogPacer pacer = new LogPacer();
     private final CommandQueue waiting;
     private Consumer<ProposeCall<?>> localRefuser = ProposeCall::markForResend;
+    private SharedWindow.@Nullable User shared;
     private int grownBytesMax;
     private boolean isHeldBack;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
@@ -140,6 +141,11 @@ public final class Batcher {
      */
     public void growBatchesUpTo(int bytes) {
         grownBytesMax = bytes;
+    }
+
+    /** Makes large batches take turns with those of other groups when the links are full. */
+    public void shareLinks(SharedWindow.User user) {
+        shared = user;
     }
 
     private int fullBytes() {
@@ -234,8 +240,16 @@ public final class Batcher {
         Replica replica = driver.replica();
         boolean proposed = renewSessions(driver);
         while (!waiting.isEmpty() && replica.openSlots() > 0 && pacer.hasRoom(nowNanos) && isDue(replica, nowNanos)) {
-            Bytes batch = close(replica.slotIn(), nowNanos);
+            SharedWindow.User user = waiting.bytes() < SharedWindow.FREE_BYTES ? null : shared;
+            int sizeMax = user == null ? fullBytes() : Math.min(fullBytes(), user.admit(nowNanos));
+            if (sizeMax == 0) {
+                break;
+            }
+            Bytes batch = close(replica.slotIn(), sizeMax, nowNanos);
             if (batch.length() > 0) {
+                if (user != null) {
+                    user.onProposed(replica.slotIn(), batch.length(), nowNanos);
+                }
                 driver.handle(new Input.Propose(new Value.Batch(clock.stamp(), batch)));
                 proposed = true;
             }
@@ -310,11 +324,10 @@ public final class Batcher {
      * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if every queued
      * command was refused or belongs to a call that has already ended.
      */
-    private Bytes close(long slot, long nowNanos) {
+    private Bytes close(long slot, int sizeMax, long nowNanos) {
         List<QueuedCommands> closing = new ArrayList<>(Math.min(waiting.count(), CHUNKS_EXPECTED_MAX));
         long soonestNanos = pacer.soonestNanos();
         int countMax = slotCommandsMax();
-        int sizeMax = fullBytes();
         int count = 0;
         int size = 0;
         while (count < countMax) {

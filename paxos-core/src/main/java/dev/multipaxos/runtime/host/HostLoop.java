@@ -76,6 +76,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private final Clients clients;
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
+    private final SharedWindows sharedWindows;
     private final HostMonitor monitor;
     private final OutOfMemoryGuard guard;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
@@ -122,6 +123,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         parts.catalogNode().assembly().slowdowns().watchRejections(parts.requestBudget()::rejected);
         this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
+        this.sharedWindows = new SharedWindows(parts.catalogNode().identity().node(), parts.catalogNode().assembly().links());
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts.forGroupReconciler());
         this.catalog = new CatalogDriver(this, parts.forCatalogDriver());
@@ -216,6 +218,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             }
         }
         turning.clear();
+        sharedWindows.turn(nowNanos);
         if (window.turn(nowNanos) + shortFrames / 2 >= CROWD || window.isSaturated()) {
             crowdedNanos = nowNanos;
         }
@@ -363,6 +366,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     /** {@return the milliseconds for which the host has been running} Any thread may call this. */
     long runningMillis() {
         return runningNanos / 1_000_000;
+    }
+
+    SharedWindows sharedWindows() {
+        return sharedWindows;
     }
 
     /** {@return the factor by which the groups' ticks are rarer than they should be} */

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.SharedWindow;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.host.workers.NodeWork;
@@ -44,6 +45,7 @@ final class RunningGroup {
     private final Quiescence quiescence;
     private final TickScheduler.Place place;
     private final GroupView view;
+    private final SharedWindow.User links;
 
     private boolean isMoving;
     private @Nullable Runnable afterSnapshot;
@@ -71,6 +73,8 @@ final class RunningGroup {
         this.place = owner.place();
         this.view = owner.view();
         this.isMoving = owner.entry().isMoving();
+        this.links = new SharedWindow.User(replica::chosenUpTo, owner::turn, loop.sharedWindows().of(owner.entry()));
+        parts.batcher().shareLinks(links);
         parts.leaderFitness().prefer(owner.entry().preferred() == owner.own().host());
     }
 
@@ -91,6 +95,7 @@ final class RunningGroup {
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         isMoving = now.isMoving();
+        links.moveTo(loop.sharedWindows().of(now));
         parts.leaderFitness().prefer(now.preferred() == owner.own().host());
         leavePath();
         quiescence.follow(now);

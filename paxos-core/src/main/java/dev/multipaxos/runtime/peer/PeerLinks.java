@@ -5,6 +5,7 @@ import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntUnaryOperator;
@@ -85,6 +86,23 @@ public final class PeerLinks {
     /** Returns whether all frames up to the given time have left the link to a member, and otherwise probes it. */
     public boolean isDrained(int member, long sinceNanos) {
         return link(member).isDrained(sinceNanos, clock.nowNanos());
+    }
+
+    /**
+     * Returns whether a proposal can no longer be in transit to half of the given peers, and otherwise probes them.
+     * Nothing is in transit to a peer that is not connected, so it does not count.
+     */
+    public boolean hasLeftForQuorum(List<Integer> peers, long sentNanos, int bytes) {
+        int inTransit = 0;
+        int connected = 0;
+        for (int peer : peers) {
+            LinkState link = link(peer);
+            if (link.isConnected()) {
+                connected++;
+                inTransit += link.isSettled(sentNanos, bytes, clock.nowNanos()) && link.window().isEmpty() ? 0 : 1;
+            }
+        }
+        return 2 * inTransit <= connected;
     }
 
     /** Records a new connection, on which none of the earlier frames will arrive. */

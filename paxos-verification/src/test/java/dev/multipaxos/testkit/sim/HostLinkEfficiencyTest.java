@@ -70,6 +70,33 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
+    void many_groups_share_a_slow_link_when_more_is_offered_than_it_carries() {
+        EfficiencyTrial.runOnHosts((trial, cluster) -> {
+            int commandBytes = trial.draw("commandBytes", 4_000, 10_000);
+            long rate = trial.draw("kilobytesPerSecond", 100, 150) * 1_000L;
+            cluster.roundTrip(trial.draw("rttMillis", 30, 150) * MILLI);
+            cluster.start(trial.draw("groups", 20, 24));
+            prefer(cluster, group -> 1, 5);
+            cluster.limitLinks(rate, trial.draw("queueMillis", 5, 2_000) * MILLI);
+            int elections = cluster.elections();
+
+            double capacity = (double) rate / commandBytes;
+            OpenLoopClient client = new OpenLoopClient(cluster, () -> 1, commandBytes, trial.draw("times", 2, 10) * capacity);
+            cluster.pass(40 * SECOND);
+            long ended = cluster.now();
+            client.rate(capacity / 4);
+            cluster.pass(16 * SECOND);
+
+            Calls during = cluster.calls().endedIn(ended - 10 * SECOND, ended);
+            // The heartbeats of so many groups take a third of such a link.
+            trial.atLeast("share of the link", during.successes().count() / 10.0 / capacity, 0.5);
+            Calls after = cluster.calls().sentIn(ended + 10 * SECOND, ended + 14 * SECOND);
+            trial.atLeast("share of later successes", after.share(Calls.Call::isSuccess), 1);
+            trial.atMost("elections", cluster.elections() - elections, 0);
+        });
+    }
+
+    @Test
     void no_leader_looks_distant_because_of_the_commands_of_other_leaders() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 40, 100) * MILLI);

@@ -15,7 +15,7 @@ final class SubmitPacer {
     /** This many bytes may always be in transit. A flight with fewer bytes ahead of it measures the latency. */
     private static final int BYTES_MIN = 2 * FLIGHT_BYTES;
 
-    private static final int INITIAL_BYTES = 1 << 20;
+    private static final int INITIAL_BYTES = 128 << 10;
 
     /** The target is at least this time plus one and a half latencies, which keeps a long link full. */
     private static final long SLACK_NANOS = 150_000_000;
