@@ -16,7 +16,7 @@ public final class SharedWindow {
     /** A group that has fewer bytes to propose does not use the window. Under a backlog, it soon has more. */
     static final int FREE_BYTES = 1 << 10;
 
-    private static final int INITIAL_BYTES = 256 << 10;
+    private static final int INITIAL_BYTES = 64 << 10;
 
     /** The links on which the proposals travel. */
     @FunctionalInterface
@@ -124,7 +124,9 @@ public final class SharedWindow {
         return isActive;
     }
 
-    /** A slot that has left the links ends even if it gets no votes, so that one stuck group does not stop the others. */
+    /**
+     * A slot that has left the links ends even if it gets no votes, so that one stuck group does not stop the others.
+     */
     private boolean hasEnded(Flight flight, long nowNanos) {
         if (flight.chosenUpTo().getAsLong() >= flight.slot()) {
             long sentBytes = flight.bytesAhead() + flight.bytes();

@@ -149,7 +149,12 @@ record HostAssembly(
 
     LeaderBalancer.Parts forLeaderBalancer() {
         return new LeaderBalancer.Parts(
-                catalog, herald, self(), timing(), catalogNode().assembly().fitnessReports());
+                catalog,
+                herald,
+                self(),
+                timing(),
+                catalogNode().assembly().fitnessReports(),
+                catalogNode().assembly().links());
     }
 
     Peers.Parts forPeers() {

@@ -123,13 +123,15 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         parts.catalogNode().assembly().slowdowns().watchRejections(parts.requestBudget()::rejected);
         this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
-        this.sharedWindows = new SharedWindows(parts.catalogNode().identity().node(), parts.catalogNode().assembly().links());
+        this.sharedWindows = new SharedWindows(
+                parts.catalogNode().identity().node(),
+                parts.catalogNode().assembly().links());
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts.forGroupReconciler());
         this.catalog = new CatalogDriver(this, parts.forCatalogDriver());
         this.calls = new HostCalls(this, parts.forHostCalls());
         this.clients = new Clients(this, parts.forClients(), groupReconciler);
-        this.leaderBalancer = new LeaderBalancer(parts.forLeaderBalancer(), peers);
+        this.leaderBalancer = new LeaderBalancer(parts.forLeaderBalancer(), peers, nowNanos);
         this.monitor = new HostMonitor(
                 this,
                 parts.catalogNode(),

@@ -5,6 +5,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
@@ -25,7 +26,12 @@ final class LeaderBalancer {
 
     /** The components of the host that this class uses. */
     record Parts(
-            Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing, FitnessReports fitness) {}
+            Catalog catalog,
+            ListenerQueue<HostListener> herald,
+            int self,
+            Timing timing,
+            FitnessReports fitness,
+            PeerLinks links) {}
 
     private static final int TRANSFERS_MAX = 100;
 
@@ -53,6 +59,12 @@ final class LeaderBalancer {
      */
     private static final int UNEVEN_CHECKS = 3;
 
+    /**
+     * A transfer shows in the successor's load only after about this many responses. Balancing again before then would
+     * move too many groups.
+     */
+    private static final int SETTLE_TIMEOUTS = 16;
+
     private static final long LEADERLESS_NANOS = 5_000_000_000L;
 
     /**
@@ -77,9 +89,11 @@ final class LeaderBalancer {
     private final Peers peers;
     private final long electionNanos;
     private long load;
+    private long settledNanos; // The time from which the peers' loads include this host's last transfers.
     private long unevenChecks; // The number of consecutive checks that found an imbalance.
 
-    LeaderBalancer(Parts host, Peers peers) {
+    LeaderBalancer(Parts host, Peers peers, long nowNanos) {
+        this.settledNanos = nowNanos;
         this.host = host;
         this.peers = peers;
         this.electionNanos = host.timing().electionTimeout().toNanos();
@@ -131,11 +145,14 @@ final class LeaderBalancer {
             return;
         }
         unevenChecks = loads.values().stream().anyMatch(other -> other < MARGIN * load) ? unevenChecks + 1 : 0;
-        boolean isUneven = unevenChecks >= UNEVEN_CHECKS;
+        boolean isUneven = unevenChecks >= UNEVEN_CHECKS && nowNanos - settledNanos >= 0;
         int left = TRANSFERS_MAX;
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
             left -= (isUneven || group.entry().preferred() != 0) && handOver(group, loads, nowNanos) ? 1 : 0;
+        }
+        if (left < TRANSFERS_MAX) {
+            settledNanos = nowNanos + SETTLE_TIMEOUTS * host.links().timeoutNanosMax();
         }
     }
 

@@ -73,7 +73,8 @@ final class RunningGroup {
         this.place = owner.place();
         this.view = owner.view();
         this.isMoving = owner.entry().isMoving();
-        this.links = new SharedWindow.User(replica::chosenUpTo, owner::turn, loop.sharedWindows().of(owner.entry()));
+        this.links = new SharedWindow.User(
+                replica::chosenUpTo, owner::turn, loop.sharedWindows().of(owner.entry()));
         parts.batcher().shareLinks(links);
         parts.leaderFitness().prefer(owner.entry().preferred() == owner.own().host());
     }

@@ -99,7 +99,10 @@ public final class PeerLinks {
             LinkState link = link(peer);
             if (link.isConnected()) {
                 connected++;
-                inTransit += link.isSettled(sentNanos, bytes, clock.nowNanos()) && link.window().isEmpty() ? 0 : 1;
+                inTransit += link.isSettled(sentNanos, bytes, clock.nowNanos())
+                                && link.window().isEmpty()
+                        ? 0
+                        : 1;
             }
         }
         return 2 * inTransit <= connected;

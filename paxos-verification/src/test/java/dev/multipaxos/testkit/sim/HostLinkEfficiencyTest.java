@@ -77,11 +77,12 @@ class HostLinkEfficiencyTest {
             cluster.roundTrip(trial.draw("rttMillis", 30, 150) * MILLI);
             cluster.start(trial.draw("groups", 20, 24));
             prefer(cluster, group -> 1, 5);
-            cluster.limitLinks(rate, trial.draw("queueMillis", 5, 2_000) * MILLI);
+            cluster.limitLinks(rate, trial.draw("queueMillis", 5, 250) * MILLI);
             int elections = cluster.elections();
 
             double capacity = (double) rate / commandBytes;
-            OpenLoopClient client = new OpenLoopClient(cluster, () -> 1, commandBytes, trial.draw("times", 2, 10) * capacity);
+            OpenLoopClient client =
+                    new OpenLoopClient(cluster, () -> 1, commandBytes, trial.draw("times", 2, 10) * capacity);
             cluster.pass(40 * SECOND);
             long ended = cluster.now();
             client.rate(capacity / 4);
@@ -93,6 +94,36 @@ class HostLinkEfficiencyTest {
             Calls after = cluster.calls().sentIn(ended + 10 * SECOND, ended + 14 * SECOND);
             trial.atLeast("share of later successes", after.share(Calls.Call::isSuccess), 1);
             trial.atMost("elections", cluster.elections() - elections, 0);
+        });
+    }
+
+    @Test
+    void groups_keep_working_when_all_links_are_overloaded() {
+        EfficiencyTrial.runOnHosts((trial, cluster) -> {
+            int commandBytes = 10_000;
+            long rate = 100_000;
+            cluster.roundTrip(trial.draw("rttMillis", 100, 150) * MILLI);
+            cluster.start(24);
+            prefer(cluster, group -> group < 7 ? 1 : group < 11 ? 2 : 3, 10);
+            prefer(cluster, group -> 0, 0);
+            cluster.limitLinks(rate, trial.draw("queueMillis", 50, 2_000) * MILLI);
+            double capacity = 3.0 * rate / commandBytes;
+            int[] sent = {0};
+
+            OpenLoopClient client = new OpenLoopClient(
+                    cluster,
+                    () -> leaderOf(cluster, sent[0]++ % cluster.groups()),
+                    commandBytes,
+                    trial.draw("loadPercent", 100, 400) * capacity / 100);
+            cluster.pass(45 * SECOND);
+            long ended = cluster.now();
+            client.rate(capacity / 5);
+            cluster.pass(18 * SECOND);
+
+            Calls during = cluster.calls().endedIn(ended - 15 * SECOND, ended);
+            trial.atLeast("share of the links", during.successes().count() / 15.0 / capacity, 0.4);
+            Calls after = cluster.calls().sentIn(ended + 12 * SECOND, ended + 15 * SECOND);
+            trial.atLeast("share of later successes", after.share(Calls.Call::isSuccess), 1);
         });
     }
 
