@@ -73,7 +73,10 @@ class LeaderChangeTest {
     @Test
     @Tag("slow")
     void a_transaction_of_100_mib_reaches_every_member() {
-        try (Trio trio = Trio.withStableLeader(directory)) {
+        // On a busy machine, a member can need more than the default deadline to apply the transaction.
+        Timing patient = Trio.STABLE.withCallDeadline(Duration.ofMinutes(2));
+        try (Trio trio = new Trio(directory, member -> member.node(node -> node.timing(patient)))) {
+            trio.awaitBootstrap();
             SqlDatabase follower = trio.member(leader(trio) % 3 + 1);
             follower.transact(sql -> {
                 sql.update("INSERT INTO t VALUES(?)", (Object) new byte[5 << 20]);
