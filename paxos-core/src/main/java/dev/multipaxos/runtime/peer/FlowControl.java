@@ -123,10 +123,11 @@ public final class FlowControl implements Driver.Network {
         FollowerFlow follower = follower(to);
         int bytes = frameBytes(reply.values());
         if (outbox.offer(to, reply)) {
-            if (!follower.hasAnswered() && bytes > CHEAP_BYTES_MAX) {
+            boolean isFirstPart = !follower.hasAnswered();
+            follower.onAnswer(reply.fromSlot(), bytes);
+            if (isFirstPart && bytes > CHEAP_BYTES_MAX && follower.isWorthWaiting()) {
                 announce(to, false); // Otherwise the member would soon ask another member for the same slots.
             }
-            follower.onAnswer(bytes);
             follower.values()
                     .add(reply.fromSlot(), reply.fromSlot() + reply.values().size() - 1, bytes);
         }
@@ -191,7 +192,9 @@ public final class FlowControl implements Driver.Network {
         long first = request.fromSlot();
         if (follower.values().isInTransit(first, links.nowNanos())) {
             follower.onRepeatedRequest(links.nowNanos());
-            announce(from, false);
+            if (follower.isWorthWaiting()) {
+                announce(from, false);
+            }
             return null;
         }
         long last = follower.values().lastUnsent(first, request.toSlot());

@@ -13,6 +13,9 @@ final class FollowerFlow {
     /** A member that needs more after a response of this size is far behind. A full response is twice as large. */
     private static final int LARGE_ANSWER_BYTES = 1 << 20;
 
+    /** A member that still lacks a slot after this many responses cannot use them, and must ask another member. */
+    private static final int SAME_ANSWERS_MAX = 16;
+
     private final int member;
     private final LinkState link;
     private final SentSlots values;
@@ -20,6 +23,8 @@ final class FollowerFlow {
     private Ballot ballot = Ballot.ZERO; // The ballot of the last proposal.
 
     private long answerBytes; // The payload of the response to the member's last catch-up request.
+    private long answeredSlot; // The first slot of that response, and how many responses in a row began with it.
+    private int sameAnswers;
     private boolean fetchesMuch; // Whether the member's last request followed a large response.
     private long requestedNanos;
     private boolean lacksRoom; // Whether the member's log was too far behind to store proposals, at the last sample.
@@ -54,7 +59,16 @@ final class FollowerFlow {
         return answerBytes > 0;
     }
 
-    void onAnswer(int payloadBytes) {
+    /** {@return whether the member should be told to keep waiting for this node's response} */
+    boolean isWorthWaiting() {
+        return sameAnswers < SAME_ANSWERS_MAX;
+    }
+
+    void onAnswer(long fromSlot, int payloadBytes) {
+        if (!hasAnswered()) {
+            sameAnswers = fromSlot == answeredSlot ? Math.min(SAME_ANSWERS_MAX, sameAnswers + 1) : 1;
+            answeredSlot = fromSlot;
+        }
         answerBytes += payloadBytes;
     }
 

@@ -77,7 +77,7 @@ final class LeakCheckExclusions {
             storage.io.ReadBuffer *
             # flow control, which keeps a fixed amount of state for each peer
             runtime.peer.FlowControl followers lastHeartbeat responseTicks
-            runtime.peer.FollowerFlow answerBytes
+            runtime.peer.FollowerFlow answerBytes sameAnswers
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
             runtime.peer.RoundTripEstimate next
