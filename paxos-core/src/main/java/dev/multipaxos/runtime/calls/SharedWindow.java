@@ -16,7 +16,8 @@ public final class SharedWindow {
     /** A group that has fewer bytes to propose does not use the window. Under a backlog, it soon has more. */
     static final int FREE_BYTES = 1 << 10;
 
-    private static final int INITIAL_BYTES = 64 << 10;
+    /** On the slowest links, the first burst must not delay the heartbeats by an election timeout. */
+    private static final int INITIAL_BYTES = 32 << 10;
 
     /** The links on which the proposals travel. */
     @FunctionalInterface
