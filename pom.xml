@@ -32,25 +32,25 @@
 
   <!-- Modules that are ready start in this order. The slow ones come early, so that all threads stay busy to the end. -->
   <modules>
-    <module>paxos-bom</module>
+    <module>extensions/paxos-bom</module>
     <module>paxos-core</module>
     <module>paxos-storage</module>
     <module>paxos-transport-netty</module>
-    <module>paxos-testkit</module>
-    <module>paxos-ranges</module>
-    <module>test-fixtures</module>
-    <module>paxos-sql</module>
-    <module>paxos-live</module>
-    <module>integrations/paxos-micrometer</module>
-    <module>paxos-verification</module>
+    <module>extensions/paxos-testkit</module>
+    <module>extensions/paxos-ranges</module>
+    <module>testing/test-fixtures</module>
+    <module>extensions/paxos-sql</module>
+    <module>extensions/paxos-live</module>
+    <module>extensions/paxos-micrometer</module>
+    <module>testing/paxos-verification</module>
     <module>examples</module>
     <module>paxos-tools</module>
-    <module>integrations/paxos-rocksdb</module>
-    <module>paxos-locks</module>
-    <module>integrations/paxos-codecs</module>
-    <module>integrations/paxos-settings</module>
-    <module>integrations/paxos-shaded</module>
-    <module>integrations/paxos-spring-boot-starter</module>
+    <module>extensions/paxos-rocksdb</module>
+    <module>extensions/paxos-locks</module>
+    <module>extensions/paxos-codecs</module>
+    <module>extensions/paxos-settings</module>
+    <module>extensions/paxos-shaded</module>
+    <module>extensions/paxos-spring-boot-starter</module>
     <module>testing/compatibility</module>
     <module>examples/getting-started</module>
     <module>examples/ledger</module>
@@ -705,7 +705,7 @@
       <!-- Adds the searches, the other slow tests, the planted bugs, the JDBC frameworks, and the run with the oldest libraries. -->
       <id>all</id>
       <modules>
-        <module>integrations/sql-clients</module>
+        <module>testing/sql-clients</module>
       </modules>
       <properties>
         <oldest-libraries.phase>test</oldest-libraries.phase>

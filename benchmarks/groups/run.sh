@@ -7,7 +7,7 @@ set -eu
 cd "$(dirname "$0")"
 if [ "${1:-}" = build ]; then
     (cd ../.. && mvn -q -B -Dmaven.test.skip -Dmaven.javadoc.skip -Djacoco.skip \
-        -pl paxos-bom,paxos-storage,paxos-transport-netty -am install)
+        -pl extensions/paxos-bom,paxos-storage,paxos-transport-netty -am install)
     (cd ../peers && mvn -q -B -pl .,core,jraft install)
     exec mvn -q -B package
 fi

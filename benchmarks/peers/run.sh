@@ -18,7 +18,7 @@ describe() {
 }
 case "${1:-}" in
     build) shift
-        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb,paxos-sql,paxos-ranges -am install)
+        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl extensions/paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb,extensions/paxos-sql,extensions/paxos-ranges -am install)
         exec mvn -q -B package "$@" ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
     publish) # measures all figures of docs/performance.md; the machine must be otherwise idle

@@ -9,7 +9,7 @@ cd "$(dirname "$0")"
 case "${1:-}" in
     build)
         # Use the install goal, because the install phase would build Javadoc first.
-        (cd ../.. && mvn -q -B -Dmaven.test.skip -Djacoco.skip -pl paxos-sql,:paxos-rocksdb -am package install:install)
+        (cd ../.. && mvn -q -B -Dmaven.test.skip -Djacoco.skip -pl extensions/paxos-sql,:paxos-rocksdb -am package install:install)
         (cd ../peers && mvn -q -B -pl .,core install)
         (cd ../sql && mvn -q -B -Dmaven.test.skip install)
         rm -rf target/lib

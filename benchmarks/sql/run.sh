@@ -9,7 +9,7 @@ set -eu
 cd "$(dirname "$0")"
 if [ "${1:-}" = build ]; then
     (cd ../.. && mvn -q -B -Dmaven.test.skip -Dmaven.javadoc.skip -Djacoco.skip \
-        -pl paxos-sql -am install)
+        -pl extensions/paxos-sql -am install)
     (cd ../peers && mvn -q -B -pl .,core install)
     exec mvn -q -B package
 fi

@@ -113,7 +113,7 @@
       <id>in-the-project</id>
       <activation>
         <file>
-          <exists>${basedir}/../../paxos-bom/pom.xml</exists>
+          <exists>${basedir}/../../extensions/paxos-bom/pom.xml</exists>
         </file>
       </activation>
       <properties>

@@ -161,7 +161,7 @@ class PublicApiTest {
 
     private static List<String> findInBom(String pattern) throws IOException {
         return Pattern.compile(pattern, Pattern.DOTALL)
-                .matcher(Files.readString(ROOT.resolve("paxos-bom/pom.xml")))
+                .matcher(Files.readString(ROOT.resolve("extensions/paxos-bom/pom.xml")))
                 .results()
                 .map(found -> found.group(1))
                 .toList();
@@ -262,7 +262,7 @@ class PublicApiTest {
     }
 
     private static Path directory(String module) {
-        Path integration = ROOT.resolve("integrations").resolve(module);
-        return Files.isDirectory(integration) ? integration : ROOT.resolve(module);
+        Path extension = ROOT.resolve("extensions").resolve(module);
+        return Files.isDirectory(extension) ? extension : ROOT.resolve(module);
     }
 }

@@ -1,0 +1,392 @@
+package dev.multipaxos.testkit;
+
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.lang.ArchRule;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Enforces the structure that {@code docs/architecture.md} describes: dependencies point toward the protocol, the
+ * protocol is a pure function, and every published artifact is a Java module. For modules that are built before this
+ * module, the test reads the compiled classes. For the other modules, it reads the sources.
+ */
+class ArchitectureTest {
+
+    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
+
+    private static final String API = "dev.multipaxos";
+    private static final String BYTES = "dev.multipaxos.bytes";
+    private static final String SPI = "dev.multipaxos.spi";
+    private static final String CORE = "dev.multipaxos.core";
+    private static final String WIRE = "dev.multipaxos.wire..";
+    private static final String SESSION = "dev.multipaxos.session";
+    private static final String RUNTIME = "dev.multipaxos.runtime";
+
+    private static final String STORAGE = "dev.multipaxos.storage..";
+    private static final String NETTY = "dev.multipaxos.transport.netty..";
+    private static final String TESTKIT = "dev.multipaxos.testkit..";
+
+    /** The JDK packages that every package may use. */
+    private static final String[] BASICS = {
+        "java.lang", "java.lang.invoke", "java.lang.runtime", "java.util", "java.util.function", "java.util.stream"
+    };
+
+    private static final String ANNOTATIONS = "org.jspecify.annotations";
+
+    /**
+     * The subpackages in dependency order: each subpackage may use only the subpackages that are listed before it. The
+     * empty name stands for the parent package itself.
+     */
+    private static final Map<String, List<String>> LAYERS = Map.of(
+            RUNTIME,
+            List.of(
+                    "session",
+                    "memory",
+                    "loop",
+                    "store",
+                    "checkpoint",
+                    "metadata",
+                    "locks",
+                    "execution",
+                    "divergence",
+                    "journal",
+                    "peer",
+                    "access",
+                    "calls",
+                    "snapshot",
+                    "environment",
+                    "startup",
+                    "leadership",
+                    "feed",
+                    "membership",
+                    "group",
+                    "node",
+                    "host..",
+                    "status"),
+            "dev.multipaxos.wire",
+            List.of("proto..", "", "stored", "locks", "catalog", "peer", "client"),
+            "dev.multipaxos.storage",
+            List.of("disk", "inspect", "io", "crypto", "format", "directory", "journal", "snapshot", "verify", ""),
+            "dev.multipaxos.transport.netty",
+            List.of("io", "tls", "connection", "server", "client.connect", "client", "client.routing", ""));
+
+    /** The exported types that internal packages of the same module may use. */
+    private static final Set<String> PUBLIC_VALUE_TYPES = Set.of(
+            "dev.multipaxos.storage.StorageKeys",
+            "dev.multipaxos.transport.netty.MemberList",
+            "dev.multipaxos.transport.netty.NettyOptions");
+
+    private static JavaClasses library;
+
+    @BeforeAll
+    static void importLibrary() {
+        List<Path> compiled = Stream.of("paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-testkit")
+                .map(module -> ROOT.resolve(module).resolve("target").resolve("classes"))
+                .filter(Files::isDirectory)
+                .toList();
+        library = new ClassFileImporter().importPaths(compiled);
+        assertThat(library.contain("dev.multipaxos.core.Replica"))
+                .as("compiled classes are found under %s; build from the root", ROOT)
+                .isTrue();
+    }
+
+    @Test
+    void the_bytes_package_depends_on_no_other_package() {
+        mayUse(BYTES, BYTES, "java.nio", "java.nio.charset").check(library);
+    }
+
+    @Test
+    void the_spi_depends_only_on_bytes() {
+        mayUse(SPI, SPI, BYTES, "java.io", "java.util.zip").check(library); // A snapshot's id is a CRC-32C.
+    }
+
+    @Test
+    void the_protocol_depends_only_on_bytes() {
+        mayUse(CORE, CORE, BYTES).check(library);
+    }
+
+    @Test
+    void the_wire_formats_depend_on_the_protocol_but_not_on_the_spi_or_the_runtime() {
+        mayUse(
+                        WIRE,
+                        WIRE,
+                        CORE,
+                        BYTES,
+                        "com.google.protobuf..",
+                        "java.io",
+                        "java.nio..",
+                        "java.security",
+                        "java.util.zip")
+                .check(library);
+    }
+
+    @Test
+    void the_client_session_depends_only_on_the_wire_formats() {
+        mayUse(SESSION, SESSION, WIRE, BYTES, "java.util.concurrent.atomic").check(library);
+    }
+
+    @Test
+    void the_runtime_depends_on_the_spi_but_not_on_implementations_of_the_spi() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(RUNTIME + "..", API)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(STORAGE, NETTY, TESTKIT, "io.netty..", "com.google.protobuf..")
+                .check(library);
+    }
+
+    @Test
+    void an_internal_package_uses_only_the_packages_before_it() {
+        for (String parent : LAYERS.keySet()) {
+            List<String> layers = layers(parent);
+            classes()
+                    .that()
+                    .resideInAPackage(parent + "..")
+                    .and()
+                    .doNotHaveSimpleName("package-info")
+                    .should()
+                    .resideInAnyPackage(layers.toArray(String[]::new))
+                    .check(library);
+            for (int layer = 0; layer < layers.size() - 1; layer++) {
+                String[] later = layers.subList(layer + 1, layers.size()).toArray(String[]::new);
+                noClasses()
+                        .that()
+                        .resideInAPackage(layers.get(layer))
+                        .should()
+                        .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(later)
+                                .and(DescribedPredicate.not(named("a public value type", PUBLIC_VALUE_TYPES))))
+                        .check(library);
+            }
+        }
+    }
+
+    private static List<String> layers(String parent) {
+        return requireNonNull(LAYERS.get(parent)).stream()
+                .map(name -> name.isEmpty() ? parent : parent + "." + name)
+                .toList();
+    }
+
+    @Test
+    void packages_have_no_cycles_except_between_a_public_package_and_its_implementation() {
+        slices().matching("dev.multipaxos.(**)")
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(alwaysTrue(), JavaClass.Predicates.resideInAPackage(API))
+                .ignoreDependency(alwaysTrue(), named("a public value type", PUBLIC_VALUE_TYPES))
+                .check(library);
+    }
+
+    @Test
+    void the_storage_does_not_depend_on_the_protocol() {
+        noClasses()
+                .that()
+                .resideInAPackage(STORAGE)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(API, CORE, WIRE, SESSION, RUNTIME + "..", NETTY, TESTKIT, "com.google.protobuf..")
+                .check(library);
+    }
+
+    @Test
+    void the_transport_does_not_depend_on_the_protocol_or_the_runtime() {
+        noClasses()
+                .that()
+                .resideInAPackage(NETTY)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(CORE, RUNTIME + "..", STORAGE, TESTKIT, "com.google.protobuf..")
+                .check(library);
+    }
+
+    @Test
+    void protocol_buffers_stay_inside_the_codec() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(WIRE)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("com.google.protobuf..")
+                .check(library);
+    }
+
+    @Test
+    void the_library_does_not_depend_on_the_test_kit() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(TESTKIT)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(TESTKIT, "org.junit..", "org.assertj..")
+                .check(library);
+    }
+
+    @Test
+    void the_examples_use_only_exported_packages() throws IOException {
+        Pattern internal = Pattern.compile(
+                "^import (static )?dev\\.multipaxos\\.(wire|session|runtime|(storage|transport\\.netty)(?=\\.[a-z]))\\..*",
+                Pattern.MULTILINE);
+        for (Path source : sources("examples")) {
+            assertThat(Files.readString(source)).as("%s", source).doesNotContainPattern(internal);
+        }
+    }
+
+    @Test
+    void the_protocol_uses_no_clock_randomness_or_hash_order() {
+        Set<String> impure = Set.of(
+                "java.util.Random",
+                "java.util.SplittableRandom",
+                "java.util.UUID",
+                "java.util.Date",
+                "java.util.Calendar",
+                "java.util.Timer",
+                "java.util.Scanner",
+                "java.util.HashMap",
+                "java.util.HashSet",
+                "java.util.LinkedHashMap",
+                "java.util.LinkedHashSet",
+                "java.util.IdentityHashMap",
+                "java.util.WeakHashMap",
+                "java.lang.Thread",
+                "java.lang.ThreadLocal",
+                "java.lang.Runtime",
+                "java.lang.Process",
+                "java.lang.ProcessBuilder");
+        noClasses()
+                .that()
+                .resideInAPackage(CORE)
+                .should()
+                .dependOnClassesThat(named("a source of nondeterminism", impure))
+                .check(library);
+    }
+
+    @Test
+    void the_protocol_calls_no_nondeterministic_method() {
+        noClasses()
+                .that()
+                .resideInAPackage(CORE)
+                .should()
+                .accessTargetWhere(
+                        new DescribedPredicate<JavaAccess<?>>("the result depends on more than the arguments") {
+                            @Override
+                            public boolean test(JavaAccess<?> access) {
+                                String owner = access.getTargetOwner().getFullName();
+                                String name = access.getTarget().getName();
+                                return switch (owner) {
+                                    case "java.lang.System" -> !name.equals("arraycopy");
+                                    case "java.lang.Math" -> name.equals("random");
+                                    // The iteration order of the immutable maps and sets differs between JVM runs.
+                                    case "java.util.Map", "java.util.Set" ->
+                                        name.equals("of") || name.equals("copyOf") || name.equals("ofEntries");
+                                    case "java.util.Collections" -> name.equals("shuffle");
+                                    default -> name.startsWith("parallel");
+                                };
+                            }
+                        })
+                .check(library);
+    }
+
+    @Test
+    void the_purity_rules_detect_a_violation() {
+        JavaClasses culprit = new ClassFileImporter().importClasses(Culprit.class);
+        ArchRule rule = noClasses().should().dependOnClassesThat(named("chance", Set.of("java.util.Random")));
+
+        assertThat(rule.evaluate(culprit).hasViolation()).isTrue();
+    }
+
+    record Culprit(Random chance) {}
+
+    @Test
+    void every_published_artifact_is_a_java_module() throws IOException {
+        List<String> published = new ArrayList<>();
+        for (String module : modules()) {
+            String pom = Files.readString(ROOT.resolve(module).resolve("pom.xml"));
+            if (!sources(module).isEmpty() && !pom.contains("<maven.deploy.skip>true<")) {
+                published.add(module);
+            }
+        }
+
+        assertThat(published).contains("paxos-core");
+        assertThat(published)
+                .allSatisfy(module -> assertThat(ROOT.resolve(module).resolve("src/main/java/module-info.java"))
+                        .isRegularFile());
+    }
+
+    @Test
+    void every_package_is_null_marked() throws IOException {
+        for (String module : modules()) {
+            for (Path source : sources(module)) {
+                boolean ours =
+                        !module.equals("examples/getting-started"); // Readers retype that example, so it is minimal.
+                if (ours && !source.endsWith("module-info.java")) {
+                    Path info = source.resolveSibling("package-info.java");
+                    assertThat(info).isRegularFile();
+                    assertThat(Files.readString(info)).as("%s", info).contains("@NullMarked");
+                }
+            }
+        }
+    }
+
+    @Test
+    void the_build_is_reproducible() throws IOException {
+        assertThat(Files.readString(ROOT.resolve("pom.xml")))
+                .as("without a fixed time, two builds of one commit make different jars")
+                .containsPattern("<project\\.build\\.outputTimestamp>[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}Z<");
+    }
+
+    private static ArchRule mayUse(String subject, String... allowed) {
+        String[] all = Stream.concat(Stream.of(allowed), Stream.concat(Stream.of(BASICS), Stream.of(ANNOTATIONS)))
+                .toArray(String[]::new);
+        return classes()
+                .that()
+                .resideInAPackage(subject)
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(all);
+    }
+
+    private static DescribedPredicate<JavaClass> named(String description, Set<String> names) {
+        return DescribedPredicate.describe(description, type -> names.contains(type.getFullName()));
+    }
+
+    private static List<String> modules() throws IOException {
+        Matcher matcher =
+                Pattern.compile("<module>([^<]+)</module>").matcher(Files.readString(ROOT.resolve("pom.xml")));
+        return matcher.results().map(found -> found.group(1)).toList();
+    }
+
+    private static List<Path> sources(String module) {
+        Path directory = ROOT.resolve(module).resolve("src/main/java");
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(file -> file.toString().endsWith(".java")).toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
