@@ -16,19 +16,9 @@ module dev.multipaxos {
     exports dev.multipaxos.spi;
     exports dev.multipaxos.crypto to
             dev.multipaxos.ranges;
-    exports dev.multipaxos.files to
-            dev.multipaxos.rocksdb,
-            dev.multipaxos.settings,
-            dev.multipaxos.sql,
-            dev.multipaxos.storage,
-            dev.multipaxos.testkit;
     exports dev.multipaxos.requests to
             dev.multipaxos.rocksdb,
             dev.multipaxos.testkit;
-    exports dev.multipaxos.retry to
-            dev.multipaxos.ranges,
-            dev.multipaxos.sql,
-            dev.multipaxos.transport.netty;
     exports dev.multipaxos.service to
             dev.multipaxos.sql,
             dev.multipaxos.testkit,
@@ -36,12 +26,23 @@ module dev.multipaxos {
     exports dev.multipaxos.session to
             dev.multipaxos.locks,
             dev.multipaxos.transport.netty;
+    exports dev.multipaxos.util to
+            dev.multipaxos.locks,
+            dev.multipaxos.ranges,
+            dev.multipaxos.rocksdb,
+            dev.multipaxos.settings,
+            dev.multipaxos.sql,
+            dev.multipaxos.storage,
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
     exports dev.multipaxos.work to
             dev.multipaxos.locks,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
-    exports dev.multipaxos.runtime.access to
-            dev.multipaxos.live;
+    exports dev.multipaxos.runtime.clock to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.config to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.execution to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.group to
@@ -57,6 +58,9 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.locks to
             dev.multipaxos.locks;
     exports dev.multipaxos.runtime.loop to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.monitoring to
+            dev.multipaxos.live,
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.node to
             dev.multipaxos.testkit;

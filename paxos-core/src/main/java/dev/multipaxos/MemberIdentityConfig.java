@@ -1,7 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;

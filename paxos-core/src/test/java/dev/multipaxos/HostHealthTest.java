@@ -7,7 +7,7 @@ import dev.multipaxos.HostStatus.AffectedGroups;
 import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.runtime.access.StatusText;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.multipaxos.benchmarks;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Batcher;
-import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import java.util.concurrent.TimeUnit;

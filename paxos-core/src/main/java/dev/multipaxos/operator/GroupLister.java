@@ -1,7 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.runtime.access.StatusText;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;

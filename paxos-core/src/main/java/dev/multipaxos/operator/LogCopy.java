@@ -3,7 +3,7 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;

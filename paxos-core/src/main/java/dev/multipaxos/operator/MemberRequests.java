@@ -4,7 +4,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.access.StatusText;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.PeerText;

@@ -1,6 +1,6 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.multipaxos.work;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.PeerText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

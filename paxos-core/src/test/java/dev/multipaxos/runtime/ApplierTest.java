@@ -24,7 +24,7 @@ import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;

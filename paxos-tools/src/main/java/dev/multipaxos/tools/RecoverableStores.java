@@ -3,7 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.StoreReporter;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.SurvivingStores;
 import dev.multipaxos.ranges.RangeStore;
 import dev.multipaxos.ranges.machine.DiskRanges;

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.files.TypingMistake;
+import dev.multipaxos.util.TypingMistake;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

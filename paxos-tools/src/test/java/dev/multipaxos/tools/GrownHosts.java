@@ -11,7 +11,7 @@ import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;

@@ -8,7 +8,7 @@ import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosHost;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.FollowListener;

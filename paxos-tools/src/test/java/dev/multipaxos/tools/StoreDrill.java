@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Retention;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;

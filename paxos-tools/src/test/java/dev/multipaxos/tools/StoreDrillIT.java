@@ -2,7 +2,7 @@ package dev.multipaxos.tools;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

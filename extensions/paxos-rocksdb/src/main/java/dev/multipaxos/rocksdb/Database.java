@@ -2,7 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

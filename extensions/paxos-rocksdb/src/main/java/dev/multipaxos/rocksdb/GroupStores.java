@@ -1,7 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFactory;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.multipaxos.rocksdb;
 
-import dev.multipaxos.files.UnpackDirectory;
+import dev.multipaxos.util.UnpackDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.ViewStateMachine;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.multipaxos.rocksdb;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

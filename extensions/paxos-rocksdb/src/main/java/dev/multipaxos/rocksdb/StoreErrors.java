@@ -1,7 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.files.FileErrors;
+import dev.multipaxos.util.FileErrors;
 import java.util.stream.Stream;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;

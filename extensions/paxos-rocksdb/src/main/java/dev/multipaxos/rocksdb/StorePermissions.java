@@ -1,7 +1,7 @@
 package dev.multipaxos.rocksdb;
 
-import dev.multipaxos.files.Directories;
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;

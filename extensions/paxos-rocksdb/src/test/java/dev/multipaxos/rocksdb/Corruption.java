@@ -3,7 +3,7 @@ package dev.multipaxos.rocksdb;
 import static dev.multipaxos.rocksdb.GrownCluster.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

@@ -8,7 +8,7 @@ import static dev.multipaxos.rocksdb.Machine.Kind.HOST;
 import static dev.multipaxos.rocksdb.Machine.Kind.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.LocalGroup;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.rocksdb.Machine.Kind;

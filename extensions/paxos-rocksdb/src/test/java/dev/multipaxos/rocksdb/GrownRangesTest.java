@@ -14,7 +14,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.ranges.IntervalClock;

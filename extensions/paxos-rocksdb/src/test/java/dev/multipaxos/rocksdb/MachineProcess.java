@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SystemTools;
 import dev.multipaxos.rocksdb.Machine.Kind;

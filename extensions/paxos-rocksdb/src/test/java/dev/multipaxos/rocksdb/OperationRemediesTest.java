@@ -11,7 +11,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;

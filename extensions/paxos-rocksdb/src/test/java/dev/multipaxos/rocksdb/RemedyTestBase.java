@@ -3,7 +3,7 @@ package dev.multipaxos.rocksdb;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.LocalGroup;
 import dev.multipaxos.PaxosHost;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;

@@ -16,7 +16,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Operator;

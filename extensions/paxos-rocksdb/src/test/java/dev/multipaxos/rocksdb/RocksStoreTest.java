@@ -11,7 +11,7 @@ import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.StoreFactory;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,7 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;

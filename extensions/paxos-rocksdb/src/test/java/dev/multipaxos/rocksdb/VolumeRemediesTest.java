@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SmallFileSystem;
 import dev.multipaxos.rocksdb.Machine.Kind;

@@ -1,6 +1,6 @@
 package dev.multipaxos.settings;
 
-import dev.multipaxos.files.TypingMistake;
+import dev.multipaxos.util.TypingMistake;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,7 @@
 package dev.multipaxos.settings;
 
 import dev.multipaxos.PaxosException.InvalidConfiguration;
-import dev.multipaxos.files.TypingMistake;
+import dev.multipaxos.util.TypingMistake;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

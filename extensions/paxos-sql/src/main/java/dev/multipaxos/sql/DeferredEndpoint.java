@@ -2,7 +2,7 @@ package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;

@@ -2,7 +2,7 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;

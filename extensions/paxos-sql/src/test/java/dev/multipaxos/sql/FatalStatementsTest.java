@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;

@@ -12,7 +12,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SmallFileSystem;
 import dev.multipaxos.fixtures.SystemTools;

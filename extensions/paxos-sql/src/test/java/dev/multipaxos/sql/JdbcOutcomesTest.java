@@ -5,7 +5,7 @@ import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;

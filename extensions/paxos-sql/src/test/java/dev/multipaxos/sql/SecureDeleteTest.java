@@ -5,7 +5,7 @@ import static dev.multipaxos.sql.StoredFiles.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.sql.proto.SqlProto.Batch;

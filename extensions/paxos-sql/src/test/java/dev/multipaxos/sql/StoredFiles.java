@@ -1,6 +1,6 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

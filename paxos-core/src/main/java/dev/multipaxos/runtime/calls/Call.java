@@ -4,7 +4,7 @@ import dev.multipaxos.NodeMeter;
 import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.LoopEvent;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

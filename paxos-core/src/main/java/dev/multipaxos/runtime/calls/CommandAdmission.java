@@ -8,7 +8,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReplacedJar;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.FeatureGuard;

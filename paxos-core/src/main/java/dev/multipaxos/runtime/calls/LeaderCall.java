@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.Objects;

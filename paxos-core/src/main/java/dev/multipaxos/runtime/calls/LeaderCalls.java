@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;

@@ -5,7 +5,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.calls.PendingProposals.Target;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.FeatureGuard;

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.files.Directories;
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.runtime.checkpoint.IncomingFile.State;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;

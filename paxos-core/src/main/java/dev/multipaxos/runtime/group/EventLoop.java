@@ -20,7 +20,7 @@ import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.OutOfLine;

@@ -6,7 +6,7 @@ import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.journal.CorruptionReporter;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.session.Sessions;

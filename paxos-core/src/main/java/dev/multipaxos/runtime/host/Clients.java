@@ -5,7 +5,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.access.Permission;
+import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;

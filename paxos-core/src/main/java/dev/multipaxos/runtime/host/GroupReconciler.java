@@ -8,7 +8,7 @@ import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
-import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.store.StoreLifecycle;

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;

@@ -13,7 +13,7 @@ import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.SharedWrites;
-import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;

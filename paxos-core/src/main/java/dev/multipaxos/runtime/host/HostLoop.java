@@ -12,7 +12,7 @@ import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
-import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;

@@ -6,7 +6,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import java.util.List;

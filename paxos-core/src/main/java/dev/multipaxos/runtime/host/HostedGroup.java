@@ -22,7 +22,7 @@ import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.GroupBudget;
-import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;

@@ -4,7 +4,7 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.leadership.FitnessReports;
-import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;

@@ -5,7 +5,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.StorageException;
 import java.util.ArrayList;

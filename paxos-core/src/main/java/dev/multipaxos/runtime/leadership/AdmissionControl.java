@@ -12,7 +12,7 @@ import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.service.ClusterDisks;

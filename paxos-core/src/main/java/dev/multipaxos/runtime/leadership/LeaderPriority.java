@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.retry.Backoff;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.util.Backoff;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 

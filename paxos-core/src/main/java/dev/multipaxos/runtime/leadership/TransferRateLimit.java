@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 
 /**
  * Spaces out leadership transfers, or the measurements that precede them. The pause doubles while they keep following

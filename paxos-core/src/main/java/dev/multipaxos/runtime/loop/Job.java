@@ -1,10 +1,9 @@
 package dev.multipaxos.runtime.loop;
 
-import dev.multipaxos.runtime.node.SteppedNode;
 
 /**
  * The work that one of a node's threads repeats by calling {@link #step}. Jobs also expose their steps as non-blocking
- * methods, for {@link SteppedNode}.
+ * methods, for {@code SteppedNode}.
  */
 public interface Job {
 

@@ -60,7 +60,12 @@ public final class NodeLog extends LegacyAbstractLogger {
 
     /** {@return the logger of a class} */
     public static Logger of(Class<?> type) {
-        return new NodeLog(LoggerFactory.getLogger(type));
+        return of(type.getName());
+    }
+
+    /** {@return the logger with this name} */
+    public static Logger of(String name) {
+        return new NodeLog(LoggerFactory.getLogger(name));
     }
 
     /** Sets the group for which the calling thread logs from now on; null for none. */

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.access.Permission;
+import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.PeerLinks;

@@ -16,7 +16,7 @@ import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.Handshake;

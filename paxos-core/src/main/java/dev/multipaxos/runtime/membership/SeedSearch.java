@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerEvents;

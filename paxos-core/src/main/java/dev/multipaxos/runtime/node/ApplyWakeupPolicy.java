@@ -6,7 +6,7 @@ import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.wire.BootstrapConfig;
 

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.access.StatusText;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;

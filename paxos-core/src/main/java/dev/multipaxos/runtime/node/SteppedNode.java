@@ -11,7 +11,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.snapshot;
 
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.execution.Applier;
 
 /**

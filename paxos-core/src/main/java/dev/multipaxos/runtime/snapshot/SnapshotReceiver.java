@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;

@@ -6,7 +6,7 @@ import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;

@@ -5,7 +5,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;

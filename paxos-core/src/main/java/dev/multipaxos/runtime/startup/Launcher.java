@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.files.FileErrors;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;

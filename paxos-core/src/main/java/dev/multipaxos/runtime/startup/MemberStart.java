@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.runtime.loop.JoinConfig;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.peer.ReplacementAdvice;
 import dev.multipaxos.spi.StorageException;

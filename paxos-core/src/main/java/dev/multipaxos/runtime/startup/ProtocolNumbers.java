@@ -6,7 +6,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;

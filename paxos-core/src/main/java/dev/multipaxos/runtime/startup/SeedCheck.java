@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
-import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.ReplacementAdvice;
 import dev.multipaxos.runtime.snapshot.Snapshots;

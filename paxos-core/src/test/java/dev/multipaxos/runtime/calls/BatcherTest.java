@@ -15,7 +15,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;

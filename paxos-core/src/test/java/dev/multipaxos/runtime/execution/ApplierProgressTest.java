@@ -11,7 +11,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;

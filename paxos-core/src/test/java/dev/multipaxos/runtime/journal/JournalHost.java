@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.journal;
 
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.JournalJob.OnLoop;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;

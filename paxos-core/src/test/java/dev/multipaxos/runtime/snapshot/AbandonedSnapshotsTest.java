@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionTable;
 import dev.multipaxos.runtime.store.WrittenOnceSnapshot;

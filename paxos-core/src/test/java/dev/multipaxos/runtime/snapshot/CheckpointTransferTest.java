@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.checkpoint.CapturedCheckpoint;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -30,7 +30,7 @@ import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;

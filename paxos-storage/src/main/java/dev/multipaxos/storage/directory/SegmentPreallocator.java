@@ -1,7 +1,6 @@
 package dev.multipaxos.storage.directory;
 
 import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.ChainedCrc;
@@ -382,7 +381,7 @@ public final class SegmentPreallocator {
         }
     }
 
-    /** Stops preallocating, and deletes the spares. Called by {@link FileStorage#close}. */
+    /** Stops preallocating, and deletes the spares. Called by {@code FileStorage.close}. */
     public void close() {
         List<Spare> unused;
         synchronized (this) {

@@ -1,6 +1,6 @@
 package dev.multipaxos.storage.directory;
 
-import dev.multipaxos.files.FileErrors;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.spi.StorageException;

@@ -1,6 +1,6 @@
 package dev.multipaxos.storage.io;
 
-import dev.multipaxos.files.FileErrors;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
 import java.io.IOException;

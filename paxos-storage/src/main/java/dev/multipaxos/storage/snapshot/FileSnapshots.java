@@ -4,7 +4,6 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
-import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.crypto.Encryption;
 import dev.multipaxos.storage.crypto.Keyring;
 import dev.multipaxos.storage.directory.BackgroundDeleter;
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots in the directory of a {@link FileStorage}, one per file. A file has a temporary name until all of it is
+ * The snapshots in the directory of a {@code FileStorage}, one per file. A file has a temporary name until all of it is
  * durable. An older snapshot is deleted only when the newer snapshot meets two conditions: its final name is durable,
  * and all of its content has been written or read since the storage was opened. Until then, the older snapshot is the
  * fallback in case the newer snapshot turns out to be corrupt.

@@ -9,7 +9,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.transport.netty.NettyOptions;

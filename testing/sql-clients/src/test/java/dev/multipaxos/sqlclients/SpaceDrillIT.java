@@ -2,7 +2,7 @@ package dev.multipaxos.sqlclients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;

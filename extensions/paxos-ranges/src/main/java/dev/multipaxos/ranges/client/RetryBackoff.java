@@ -3,7 +3,7 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

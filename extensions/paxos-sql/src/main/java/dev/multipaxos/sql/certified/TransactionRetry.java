@@ -1,6 +1,6 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;

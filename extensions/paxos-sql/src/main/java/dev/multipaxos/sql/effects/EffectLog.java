@@ -3,7 +3,7 @@ package dev.multipaxos.sql.effects;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.SqlFailure;

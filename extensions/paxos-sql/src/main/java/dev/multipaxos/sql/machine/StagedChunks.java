@@ -2,7 +2,7 @@ package dev.multipaxos.sql.machine;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.sql.effects.EffectApplier;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.sqlite.Connections;

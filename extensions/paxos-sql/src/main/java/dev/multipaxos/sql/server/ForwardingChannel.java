@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.server;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;

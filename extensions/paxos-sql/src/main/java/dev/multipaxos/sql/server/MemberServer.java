@@ -2,7 +2,7 @@ package dev.multipaxos.sql.server;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;

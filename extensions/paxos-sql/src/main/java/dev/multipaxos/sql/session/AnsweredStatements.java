@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.session;
 
-import dev.multipaxos.retry.AnswerCounts;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.AnswerCounts;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.text.SqlText;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;

@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;

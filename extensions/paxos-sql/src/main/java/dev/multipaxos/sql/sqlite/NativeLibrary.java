@@ -1,6 +1,6 @@
 package dev.multipaxos.sql.sqlite;
 
-import dev.multipaxos.files.UnpackDirectory;
+import dev.multipaxos.util.UnpackDirectory;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

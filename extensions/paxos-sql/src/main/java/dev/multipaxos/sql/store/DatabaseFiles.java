@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.store;
 
-import dev.multipaxos.files.Directories;
-import dev.multipaxos.files.OwnerOnly;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Answer;

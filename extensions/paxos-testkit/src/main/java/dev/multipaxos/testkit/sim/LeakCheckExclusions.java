@@ -109,9 +109,9 @@ final class LeakCheckExclusions {
             runtime.calls.PendingReads lastToken
             runtime.calls.ProposalOutcomes answeredUpTo slot
             runtime.journal.SyncLatency *
-            runtime.loop.LogClock *
-            runtime.loop.OutageDetector *
-            runtime.loop.SessionGrace outageEndNanos pending
+            runtime.clock.LogClock *
+            runtime.clock.OutageDetector *
+            runtime.clock.SessionGrace outageEndNanos pending
             runtime.snapshot.Throttle tokens
             # known peers and the state that they reported
             core.Configuration sets

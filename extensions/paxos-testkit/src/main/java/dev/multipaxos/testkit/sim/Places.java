@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.files.Directories;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

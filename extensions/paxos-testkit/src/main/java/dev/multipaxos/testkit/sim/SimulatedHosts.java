@@ -12,7 +12,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.GroupEntry;

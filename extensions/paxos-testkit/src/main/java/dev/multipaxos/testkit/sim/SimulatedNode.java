@@ -12,7 +12,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;

@@ -8,7 +8,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.io.DataInputStream;
 import java.io.IOException;

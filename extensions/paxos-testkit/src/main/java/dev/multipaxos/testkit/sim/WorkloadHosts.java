@@ -7,7 +7,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.snapshot.BackupLeases;
 import dev.multipaxos.runtime.snapshot.Throttle;

@@ -5,7 +5,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Digest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -3,7 +3,7 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.PriorityCalls;

@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.retry.AnsweredReads;
+import dev.multipaxos.util.AnsweredReads;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.connect.Dialer;
 import dev.multipaxos.transport.netty.io.EventLoops;

@@ -1,8 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.retry.Backoff;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.PeerText;

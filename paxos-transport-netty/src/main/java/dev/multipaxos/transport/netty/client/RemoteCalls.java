@@ -7,7 +7,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.RetryGuard;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;

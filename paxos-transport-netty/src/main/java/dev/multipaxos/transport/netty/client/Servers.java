@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.transport.netty.NettyOptions;

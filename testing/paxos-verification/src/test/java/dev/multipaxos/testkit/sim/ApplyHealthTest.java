@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.runtime.loop.HealthLog;
+import dev.multipaxos.runtime.monitoring.HealthLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -61,12 +61,12 @@ final class EventMutants {
                         .foundBy(
                                 "runtime.execution.LogEventsTest.timers_and_session_events_are_disabled_until_the_feature_level_is_raised"),
                 runtime(
-                                "loop/LogClock",
+                                "clock/LogClock",
                                 "TIMER_WAITS_FOR_A_COMMAND",
                                 "timers do not fire until a command is proposed",
                                 "return timer <= now()",
                                 "return timer < 0")
-                        .foundBy("runtime.loop.LogClockTest"
+                        .foundBy("runtime.clock.LogClockTest"
                                 + ".a_due_timer_triggers_a_batch_and_is_retried_after_one_second"));
     }
 }

@@ -75,23 +75,23 @@ final class LeaseMutants {
                         .foundBy("runtime.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "loop/LeaseClock",
+                                "clock/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
                                 "a node records a shorter lease duration in its journal while longer leases that it"
                                         + " granted are still valid",
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
-                                "runtime.loop.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
+                                "runtime.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 runtime(
-                                "loop/LeaseClock",
+                                "clock/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
                                 "a restarted member must wait until the leases that it granted expire. It uses the"
                                         + " configured duration, although its journal records a longer one",
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
-                                "runtime.loop.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
+                                "runtime.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 core(
                                 "Lease",
                                 "RELEASE_OF_ANOTHER_BALLOT",

@@ -11,7 +11,7 @@ final class PermissionMutants {
     static List<Mutant> all() {
         return List.of(
                 Mutant.runtime(
-                                "access/Permission",
+                                "calls/Permission",
                                 "GROUP_NOT_AUTHORIZED",
                                 "the application's authorizer is not told which group a request is for",
                                 "permits(client, action, group)",

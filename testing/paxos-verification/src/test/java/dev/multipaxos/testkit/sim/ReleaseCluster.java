@@ -19,7 +19,7 @@ import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.Transport;

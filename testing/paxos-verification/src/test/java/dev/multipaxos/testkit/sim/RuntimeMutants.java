@@ -122,13 +122,13 @@ final class RuntimeMutants {
                                 + " dev.multipaxos.wire.Commands.forEach(chosen.commands(), each -> backwards.add(0, each));"
                                 + " return new CommandReader(dev.multipaxos.wire.Commands.encode(backwards));"),
                 runtime(
-                        "loop/LogClock",
+                        "clock/LogClock",
                         "STAMP_NOT_HELD_BACK",
                         "log time follows a wall clock that jumps ahead",
                         "Math.min(wall, time + NEAR_MILLIS)",
                         "wall"),
                 runtime(
-                                "loop/SessionGrace",
+                                "clock/SessionGrace",
                                 "OUTAGE_COUNTS_AGAINST_SESSIONS",
                                 "a new leader counts the time without a leader towards the session timeout",
                                 "if (!ids.isEmpty()) {",

@@ -13,7 +13,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.Transport;

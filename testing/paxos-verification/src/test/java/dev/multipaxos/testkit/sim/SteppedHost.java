@@ -6,7 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.util.List;
 import java.util.Map;

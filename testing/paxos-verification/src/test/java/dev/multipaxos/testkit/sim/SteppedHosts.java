@@ -7,7 +7,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;

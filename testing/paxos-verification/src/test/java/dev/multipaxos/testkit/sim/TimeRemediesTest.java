@@ -11,7 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ class TimeRemediesTest {
     void clocks_that_are_behind_are_corrected(Kind kind) {
         AutomaticCluster cluster = new AutomaticCluster(kind, 1, Duration.ZERO, 1);
         List<AutomaticProcess> all = grow(cluster);
-        Logger logger = (Logger) LoggerFactory.getLogger(LogClock.class);
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime.loop.LogClock");
         Level level = logger.getLevel();
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client.connect;
 
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.io.HostPort;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;

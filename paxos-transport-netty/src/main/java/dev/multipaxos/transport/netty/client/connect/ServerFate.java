@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
-import dev.multipaxos.retry.RetryGuard;
-import dev.multipaxos.retry.RetryGuard.Fate;
+import dev.multipaxos.util.RetryGuard;
+import dev.multipaxos.util.RetryGuard.Fate;
 import dev.multipaxos.transport.netty.io.HostPort;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;

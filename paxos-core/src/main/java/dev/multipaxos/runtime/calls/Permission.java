@@ -1,0 +1,78 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.spi.Authorizer.Action;
+import dev.multipaxos.spi.Caller;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the application's authorizer whether a client may perform an action. The authorizer may be slow, so it must
+ * never run on the event loop.
+ */
+public final class Permission {
+
+    /** The maximum length of an error text, which is sent to the client. */
+    private static final int TEXT_CHARS_MAX = 500;
+
+    private Permission() {}
+
+    /** {@return why the client may not perform the action; null if it may} */
+    public static @Nullable String refusal(Caller caller, Action action) {
+        String who = who(caller);
+        InterruptFlag.clear(); // the codec may have left the interrupt flag set when it checked the previous command
+        try {
+            return caller.authorizer().permits(caller.name(), action)
+                    ? null
+                    : who + " may not " + named(action) + ": denied by the authorizer of this member";
+        } catch (Throwable thrown) {
+            String why = "the authorizer of this member failed for " + who + ": " + ReplacedJar.reason(thrown);
+            return why.length() <= TEXT_CHARS_MAX ? why : why.substring(0, TEXT_CHARS_MAX);
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
+    /**
+     * {@return why a client may not look up a group; null if it may} A client may look up a group if it has at least
+     * one of the permissions to read, to propose and to operate.
+     *
+     * @param forGroup a result of {@link #forGroup}
+     */
+    public static @Nullable String lookupRefusal(Caller forGroup) {
+        for (Action action : List.of(Action.READ, Action.PROPOSE, Action.OPERATE)) {
+            if (refusal(forGroup, action) == null) {
+                return null;
+            }
+        }
+        return who(forGroup)
+                + " may not propose commands, read or operate this group: denied by the authorizer of this member";
+    }
+
+    private static String who(Caller caller) {
+        return caller.name().isEmpty() ? "a client without a name" : "client " + caller.name();
+    }
+
+    /** {@return a copy of the caller whose permission checks ask the authorizer about the named group of a host} */
+    public static Caller forGroup(Caller caller, String group) {
+        return caller.equals(Caller.ANYBODY)
+                ? caller
+                : new Caller(
+                        caller.name(), (client, action) -> caller.authorizer().permits(client, action, group));
+    }
+
+    private static String named(Action action) {
+        return switch (action) {
+            case PROPOSE -> "propose commands";
+            case READ -> "read";
+            case CHANGE_MEMBERS -> "change the members";
+            case OPERATE -> "operate this member";
+        };
+    }
+
+    /** {@return whether the caller has the certificate of a member} */
+    public static boolean isMember(Caller caller) {
+        return caller.name().startsWith("node/");
+    }
+}

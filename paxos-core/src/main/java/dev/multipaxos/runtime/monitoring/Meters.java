@@ -1,0 +1,183 @@
+package dev.multipaxos.runtime.monitoring;
+
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.NodeMeter;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.monitoring.JfrEvents.Lasting;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.WireException;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports a node's operations to the registered meters (the application's metrics collectors) and to Java Flight
+ * Recorder. While no meter is registered and Flight Recorder is not recording, this class reads no clock and allocates
+ * no object. Thread-safe.
+ */
+public final class Meters {
+    private static final Logger LOG = LoggerFactory.getLogger(Meters.class);
+
+    /**
+     * The start of an operation whose duration is measured.
+     *
+     * @param nanos the start time
+     * @param event the flight recorder event; null if that event is disabled
+     */
+    public record Begun(long nanos, @Nullable Lasting event) {
+        private void end(long slot, long size) {
+            if (event != null) {
+                event.end(slot, size);
+            }
+        }
+    }
+
+    /** The maximum number of fsync durations that are queued while a meter blocks. Further durations are dropped. */
+    private static final int FORCES_MAX = 1_000;
+
+    private final TimeSource time;
+    private final JfrEvents jfrEvents;
+    private final List<NodeMeter> all = new CopyOnWriteArrayList<>();
+    private final Queue<Long> forces =
+            new ArrayBlockingQueue<>(FORCES_MAX); // unreported fsync durations, in nanoseconds
+    private final AtomicBoolean complained = new AtomicBoolean();
+
+    /**
+     * Creates an instance without meters.
+     *
+     * @param node the node's id
+     */
+    public Meters(int node, TimeSource time) {
+        this.time = time;
+        this.jfrEvents = JfrEvents.of(node);
+    }
+
+    public void add(NodeMeter meter) {
+        all.add(meter);
+    }
+
+    public void remove(NodeMeter meter) {
+        all.remove(meter);
+    }
+
+    private @Nullable Begun begin(@Nullable Lasting event) {
+        return event == null && all.isEmpty() ? null : new Begun(time.nanoTime(), event);
+    }
+
+    /** Starts measuring a call. Returns null if no meter is registered. */
+    public @Nullable Begun call() {
+        return begin(null);
+    }
+
+    /** {@return the nanoseconds since an operation began} */
+    public long since(Begun begun) {
+        return time.nanoTime() - begun.nanos();
+    }
+
+    /** Starts measuring a journal fsync. Returns null if it is not measured. */
+    public @Nullable Begun force() {
+        return begin(jfrEvents.force());
+    }
+
+    /**
+     * Records a completed fsync. {@link #reportFsyncs} reports it later, because application code must not delay the
+     * disk.
+     */
+    public void forced(@Nullable Begun begun) {
+        if (begun != null) {
+            long nanos = since(begun);
+            begun.end(0, 0);
+            if (!all.isEmpty()) {
+                forces.offer(nanos);
+            }
+        }
+    }
+
+    /**
+     * Notifies the meters of the fsyncs that have completed since the last call of this method. Called on a thread
+     * where delays caused by application code are acceptable.
+     */
+    public void reportFsyncs() {
+        if (!all.isEmpty()) {
+            for (Long next = forces.poll(); next != null; next = forces.poll()) {
+                long nanos = next;
+                report(meter -> meter.journalForced(nanos));
+            }
+        }
+    }
+
+    /** {@return whether {@link #reportFsyncs} has anything to report} */
+    public boolean hasFsyncs() {
+        return !all.isEmpty() && !forces.isEmpty();
+    }
+
+    /** Starts measuring the execution of a slot. Returns null if it is not measured. */
+    public @Nullable Begun apply() {
+        return begin(jfrEvents.apply());
+    }
+
+    /** Reports that a slot was executed. */
+    public void applied(@Nullable Begun begun, long slot, Value value) {
+        if (begun != null && value instanceof Value.Batch batch) {
+            long nanos = since(begun);
+            int commands = count(batch);
+            begun.end(slot, commands);
+            report(meter -> meter.slotExecuted(slot, commands, batch.bytes(), nanos));
+        }
+    }
+
+    private static int count(Value.Batch batch) {
+        try {
+            return Commands.count(batch.commands());
+        } catch (WireException e) {
+            throw new IllegalStateException("the commands of an executed batch cannot be counted", e);
+        }
+    }
+
+    /** Starts measuring a snapshot. Returns null if it is not measured. */
+    public @Nullable Begun snapshot() {
+        return begin(jfrEvents.snapshot());
+    }
+
+    /** Reports that a snapshot was written. */
+    public void wrote(@Nullable Begun begun, long slot, long bytes) {
+        if (begun != null) {
+            long nanos = since(begun);
+            begun.end(slot, bytes);
+            report(meter -> meter.snapshotWritten(bytes, nanos));
+        }
+    }
+
+    /** Reports a leader change, including the loss of the leader. */
+    public void leaderChanged(int leader, long round) {
+        jfrEvents.leaderChanged(leader, round);
+    }
+
+    /** Reports that the loop has not run a turn for a long time. */
+    public void stalled(long nanos) {
+        jfrEvents.stalled(nanos);
+    }
+
+    /** Passes an event to all meters, and catches their exceptions. */
+    public void report(Consumer<? super NodeMeter> notification) {
+        boolean interrupted = InterruptFlag.clear();
+        for (NodeMeter meter : all) {
+            try {
+                notification.accept(meter);
+            } catch (Throwable thrown) { // a faulty meter must not stop the node or fail a call
+                if (!complained.getAndSet(true)) {
+                    LOG.warn("{} threw; the node continues, and this is logged only once", meter, thrown);
+                }
+            }
+            InterruptFlag.clear();
+        }
+        InterruptFlag.restore(interrupted);
+    }
+}

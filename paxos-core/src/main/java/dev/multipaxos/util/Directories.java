@@ -1,0 +1,95 @@
+package dev.multipaxos.util;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Operations on directory trees. */
+public final class Directories {
+    private static final boolean CAN_SYNC_DIRECTORY = File.separatorChar == '/';
+
+    private Directories() {}
+
+    /** {@return the sorted entries of a directory; empty if it does not exist} */
+    public static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** {@return the files in a directory and its subdirectories} */
+    public static List<Path> files(Path directory) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (Path entry : list(directory)) {
+            files.addAll(isDirectory(entry) ? files(entry) : List.of(entry));
+        }
+        return files;
+    }
+
+    /** Deletes a file or a tree, if it exists. Symbolic links are not followed. */
+    public static void delete(Path path) throws IOException {
+        if (isDirectory(path)) {
+            for (Path entry : list(path)) {
+                delete(entry);
+            }
+        }
+        Files.deleteIfExists(path);
+    }
+
+    /** Creates a directory and its parents, and makes their names durable. */
+    public static void create(Path directory) throws IOException {
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            create(parent);
+            Files.createDirectories(directory);
+            sync(parent);
+        }
+    }
+
+    /** Fsyncs a file, or the entries of a directory. */
+    public static void sync(Path path) throws IOException {
+        if (CAN_SYNC_DIRECTORY || !Files.isDirectory(path)) {
+            try (FileChannel channel =
+                    FileChannel.open(path, CAN_SYNC_DIRECTORY ? StandardOpenOption.READ : StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
+        }
+    }
+
+    /** Fsyncs all files and directories of a tree. */
+    public static void syncTree(Path path) throws IOException {
+        if (isDirectory(path)) {
+            for (Path entry : list(path)) {
+                syncTree(entry);
+            }
+        }
+        sync(path);
+    }
+
+    /** Creates a hard link, or a copy if the two paths cannot share a file. */
+    public static void linkOrCopy(Path source, Path target) throws IOException {
+        try {
+            Files.createLink(target, source.toRealPath());
+        } catch (FileSystemException | UnsupportedOperationException e) {
+            Files.copy(source, target); // If the source is missing or the disk is full, the copy reports it.
+        }
+    }
+
+    private static boolean isDirectory(Path path) {
+        return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
+    }
+}
