@@ -144,7 +144,7 @@ public interface Codec<T> {
     /** {@return a codec that encodes a string as UTF-8, and a null result as bytes that are not valid UTF-8} */
     static Codec<String> utf8() {
         return new Codec<>() {
-            private final Bytes nullAnswer = Bytes.wrap(new byte[] {(byte) 0xff, 'n', 'u', 'l', 'l'});
+            private final Bytes nullResult = Bytes.wrap(new byte[] {(byte) 0xff, 'n', 'u', 'l', 'l'});
 
             @Override
             public Bytes encode(String value) {
@@ -154,13 +154,13 @@ public interface Codec<T> {
 
             @Override
             public Bytes encodeNull() {
-                return nullAnswer;
+                return nullResult;
             }
 
             @Override
             @SuppressWarnings("NullAway") // A result may be null.
             public String decode(Bytes bytes) {
-                return bytes.equals(nullAnswer) ? null : bytes.toUtf8();
+                return bytes.equals(nullResult) ? null : bytes.toUtf8();
             }
         };
     }

@@ -64,7 +64,7 @@ public record Limits(
      * The memory that is reserved for the cached results of sessions. A snapshot that is being written keeps the
      * results as they were at the snapshot's slot, so the results may be in memory twice.
      */
-    private static final long ANSWERS_SHARE_BYTES = 2 * SESSION_ANSWERS_BYTES_MAX;
+    private static final long RESULTS_SHARE_BYTES = 2 * SESSION_ANSWERS_BYTES_MAX;
 
     /**
      * After memory has been reserved for the cached results, the remaining memory is divided into this many equal
@@ -108,7 +108,7 @@ public record Limits(
      * memory, and the largest frame must fit into that fraction; see {@link #problems}.
      */
     private long memoryBytesMin() {
-        return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;
+        return RESULTS_SHARE_BYTES + 2L * PARTS * frameBytes;
     }
 
     /**
@@ -213,7 +213,7 @@ public record Limits(
     }
 
     private long parts(int count) {
-        return Math.max(0, memoryBytes - ANSWERS_SHARE_BYTES) / PARTS * count;
+        return Math.max(0, memoryBytes - RESULTS_SHARE_BYTES) / PARTS * count;
     }
 
     /**
@@ -233,7 +233,7 @@ public record Limits(
         range(problems, "valueBytes", valueBytes, 1, 64 << 20);
         range(problems, "frameBytes", frameBytes, 16 << 10, 128 << 20);
         range(problems, "pendingCalls", pendingCalls, 1, 1 << 24);
-        range(problems, "memoryBytes", memoryBytes, ANSWERS_SHARE_BYTES + PARTS, 1L << 40);
+        range(problems, "memoryBytes", memoryBytes, RESULTS_SHARE_BYTES + PARTS, 1L << 40);
         if (ring < 2L * alpha) {
             problems.add("ring " + ring + " must be at least 2 × alpha (" + 2L * alpha + ")");
         }

@@ -1,12 +1,12 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.monitoring.ListenerGroup;
 import dev.multipaxos.runtime.startup.DeferredRuntime;
 import dev.multipaxos.runtime.startup.Launcher;
@@ -666,7 +666,7 @@ public final class PaxosHost implements AutoCloseable {
             }
             HostSettings settings = new HostSettings(
                     id,
-                    GroupFounding.catalogMembers(self.initialMembers()),
+                    GroupBootstrap.catalogMembers(self.initialMembers()),
                     join == null ? null : join.inZone(""),
                     self.listensOn(),
                     storage,
@@ -696,16 +696,16 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         private void addProblems(List<String> problems) {
-            List<Member> founders = membership == null ? List.of() : membership.members();
-            int highest =
-                    Math.max(id, founders.stream().mapToInt(Member::id).max().orElse(0));
+            List<Member> initialMembers = membership == null ? List.of() : membership.members();
+            int highest = Math.max(
+                    id, initialMembers.stream().mapToInt(Member::id).max().orElse(0));
             if (highest > HostEntry.ID_MAX) {
                 problems.add("host id " + highest + " must be at most " + HostEntry.ID_MAX);
             }
             if (membership != null && membership.phase1() != 0) {
                 problems.add("hosts use majority quorums: remove the custom quorums");
             }
-            if (isWitness && founders.size() == 1) {
+            if (isWitness && initialMembers.size() == 1) {
                 problems.add("a witness cannot bootstrap a cluster alone: at least one host must run state machines");
             }
             if (types.isEmpty() && !isWitness) {

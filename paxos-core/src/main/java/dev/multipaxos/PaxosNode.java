@@ -2,11 +2,11 @@ package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.LeaderWork;
-import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.monitoring.ListenerGroup;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeScope;
 import dev.multipaxos.runtime.node.NodeStart;
@@ -381,7 +381,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     public static final class Builder<C, R> {
         private final StateMachine<C, R> stateMachine;
         private final Codec<C> commands;
-        private final Codec<R> answers;
+        private final Codec<R> results;
         private int node;
         private int group = 1;
         private String zone = "";
@@ -397,14 +397,14 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         private Retention retention = Retention.defaults();
         private int version;
         private int priority;
-        private boolean forcesOnLoop;
+        private boolean syncsOnLoop;
         private boolean forgetRefusal;
         private final Set<NodeListener> listeners = new LinkedHashSet<>();
 
-        private Builder(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers) {
+        private Builder(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> results) {
             this.stateMachine = stateMachine;
             this.commands = commands;
-            this.answers = answers;
+            this.results = results;
         }
 
         /**
@@ -621,7 +621,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
-            this.forcesOnLoop = forceOnLoop;
+            this.syncsOnLoop = forceOnLoop;
             return this;
         }
 
@@ -717,12 +717,12 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                             retention,
                             // A witness supports every application version.
                             stateMachine instanceof WitnessStateMachine ? Integer.MAX_VALUE : version,
-                            forcesOnLoop,
+                            syncsOnLoop,
                             forgetRefusal,
                             ListenerGroup.ofNode(listeners),
                             stateMachine,
                             commands,
-                            answers,
+                            results,
                             join,
                             priority)),
                     stateMachine,

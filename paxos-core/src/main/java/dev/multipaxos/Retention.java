@@ -26,7 +26,7 @@ import java.util.List;
 public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unprovedBytes) {
 
     private static final long MAX = 1L << 50;
-    private static final int UNPROVED_TIMES = 16;
+    private static final int UNVERIFIED_FACTOR = 16;
 
     /**
      * Creates the settings from positional arguments.
@@ -55,7 +55,8 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
                 Math.max(
                         0,
                         Math.min(
-                                MAX, UNPROVED_TIMES * (Math.min(MAX, snapshotEveryBytes) + Math.min(MAX, keepBytes)))));
+                                MAX,
+                                UNVERIFIED_FACTOR * (Math.min(MAX, snapshotEveryBytes) + Math.min(MAX, keepBytes)))));
     }
 
     /**

@@ -13,13 +13,13 @@ import java.util.List;
 /** Derives the warnings about certificates and keys from a {@link SecurityStatus}. */
 final class SecurityDiagnosis {
 
-    private static final Duration NOTICE_MAX = Duration.ofDays(30);
+    private static final Duration WARNING_PERIOD_MAX = Duration.ofDays(30);
 
     /**
      * A short-lived certificate causes a warning during the last fifth of its validity period. Automatic renewal
      * usually happens after half or two thirds of that period, so the warning means that the renewal has failed.
      */
-    private static final int NOTICE_FRACTION = 5;
+    private static final int WARNING_FRACTION = 5;
 
     private static final String RENEW = "Replace the certificate files; they are reloaded without a restart";
     private static final String FINISH = "Rewrite the files with paxos rotate-keys, or with finishKeyRotation()";
@@ -48,7 +48,7 @@ final class SecurityDiagnosis {
                         Reason.CERTIFICATE_INVALID,
                         name + " is not valid before " + notBefore + ", so new connections fail",
                         "Check the clock of this machine, or replace the certificate files"));
-            } else if (Duration.between(now, notAfter).compareTo(notice(notBefore, notAfter)) <= 0) {
+            } else if (Duration.between(now, notAfter).compareTo(warningPeriod(notBefore, notAfter)) <= 0) {
                 problems.add(new Problem(Reason.CERTIFICATE_EXPIRING, name + " expires at " + notAfter, RENEW));
             }
         }
@@ -60,9 +60,9 @@ final class SecurityDiagnosis {
         }
     }
 
-    private static Duration notice(Instant notBefore, Instant notAfter) {
-        Duration fraction = Duration.between(notBefore, notAfter).dividedBy(NOTICE_FRACTION);
-        return fraction.compareTo(NOTICE_MAX) < 0 ? fraction : NOTICE_MAX;
+    private static Duration warningPeriod(Instant notBefore, Instant notAfter) {
+        Duration fraction = Duration.between(notBefore, notAfter).dividedBy(WARNING_FRACTION);
+        return fraction.compareTo(WARNING_PERIOD_MAX) < 0 ? fraction : WARNING_PERIOD_MAX;
     }
 
     private static void checkKeys(EncryptionStatus encryption, List<Problem> problems) {

@@ -62,14 +62,14 @@ final class Acceptor {
         }
         long covered = message.resumeAt();
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
-        Answer answer = new Answer(from, message, effects);
+        PrepareResponse response = new PrepareResponse(from, message, effects);
         List<Unknown> before =
                 // The response is sent in chunks, which skip the slots that the disk has lost. This list collects the
                 // ranges skipped since the previous chunk. The next chunk reports them as unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
-                if (!answer.sendRange(covered, lost.first() - 1, before)) {
+                if (!response.sendRange(covered, lost.first() - 1, before)) {
                     return;
                 }
                 before = new ArrayList<>();
@@ -77,7 +77,7 @@ final class Acceptor {
             addLostRange(lost, before);
             covered = lost.last() + 1;
         }
-        answer.sendRange(covered, Long.MAX_VALUE, before);
+        response.sendRange(covered, Long.MAX_VALUE, before);
     }
 
     /**
@@ -99,15 +99,15 @@ final class Acceptor {
      * The response to a {@code Prepare}, which is sent in chunks. The total size is limited to the amount that every
      * transport can buffer. If the response were longer, a transport would drop the same part of it on every retry.
      */
-    private final class Answer {
+    private final class PrepareResponse {
         private final int to;
-        private final Prepare asked;
+        private final Prepare request;
         private final Effects effects;
         private long sentBytes; // The number of bytes sent so far.
 
-        Answer(int to, Prepare asked, Effects effects) {
+        PrepareResponse(int to, Prepare request, Effects effects) {
             this.to = to;
-            this.asked = asked;
+            this.request = request;
             this.effects = effects;
         }
 
@@ -125,7 +125,7 @@ final class Acceptor {
                 int size = value.bytes() + Parameters.ENTRY_OVERHEAD_BYTES;
                 if (!chunk.isEmpty() && bytes + size > parameters.chunkBytes()) {
                     sentBytes += bytes;
-                    boolean more = sentBytes >= parameters.answerBytes();
+                    boolean more = sentBytes >= parameters.responseBytes();
                     send(covered, slot - 1, chunk, unknown, more);
                     if (more) {
                         return false;
@@ -146,8 +146,8 @@ final class Acceptor {
             effects.send(
                     to,
                     new Promise(
-                            asked.ballot(),
-                            asked.fromSlot(),
+                            request.ballot(),
+                            request.fromSlot(),
                             coveredFrom,
                             coveredTo,
                             entries,

@@ -76,7 +76,7 @@ final class Campaign {
                     if (election.isDue() && !election.supportsOther()) {
                         preVote(effects);
                     } else if (election.takeHeartbeat()) {
-                        askForPreVotes(effects);
+                        requestPreVotes(effects);
                     }
                 }
             }
@@ -85,7 +85,7 @@ final class Campaign {
                     stepDown(effects);
                     preVote(effects);
                 } else if (election.takeHeartbeat()) {
-                    proposer.askForPromises(effects);
+                    proposer.requestPromises(effects);
                 }
             }
             case LEADING -> onTickAsLeader(effects);
@@ -106,8 +106,8 @@ final class Campaign {
         if (election.takeHeartbeat()) {
             sendHeartbeats(lease.wanted(), effects);
             proposer.resend(effects);
-            if (reconfiguration.lacksAnswers()) {
-                proposer.askForPromises(effects);
+            if (reconfiguration.lacksPromises()) {
+                proposer.requestPromises(effects);
             }
         }
     }
@@ -122,7 +122,7 @@ final class Campaign {
     }
 
     void onPromisePending(int node) {
-        election.onAnswer();
+        election.onResponse();
         if (election.phase() == Election.Phase.FOLLOWING && acceptor.promised().node() == node) {
             election.follow(); // Give the candidate time to finish.
             election.support(node);
@@ -140,7 +140,7 @@ final class Campaign {
             return; // A later tick retries the pre-vote.
         }
         election.preVote(election.nextBallot(acceptor.promised()));
-        askForPreVotes(effects);
+        requestPreVotes(effects);
         prepareIfPreVoted(effects);
     }
 
@@ -152,18 +152,18 @@ final class Campaign {
      */
     private void revealProgress(Effects effects) {
         PreVote progress = new PreVote(election.nextBallot(acceptor.promised()), learner.chosenUpTo());
-        for (int seat = 0; seat < members.seats(); seat++) {
-            if (members.node(seat) != self && catchUp.knownOf(seat) < learner.chosenUpTo()) {
-                effects.send(members.node(seat), progress);
+        for (int index = 0; index < members.indexCount(); index++) {
+            if (members.node(index) != self && catchUp.knownOf(index) < learner.chosenUpTo()) {
+                effects.send(members.node(index), progress);
             }
         }
     }
 
-    private void askForPreVotes(Effects effects) {
-        PreVote question = new PreVote(election.preVoted(), learner.chosenUpTo());
-        for (int seat = 0; seat < members.seats(); seat++) {
-            if (!election.hasGranted(members.node(seat))) {
-                effects.send(members.node(seat), question);
+    private void requestPreVotes(Effects effects) {
+        PreVote request = new PreVote(election.preVoted(), learner.chosenUpTo());
+        for (int index = 0; index < members.indexCount(); index++) {
+            if (!election.hasGranted(members.node(index))) {
+                effects.send(members.node(index), request);
             }
         }
     }
@@ -204,7 +204,7 @@ final class Campaign {
      * Completes a leadership transfer. The {@code TakeOver} message is the last message that this node sends at its
      * ballot. By then, the other members have already been notified of all chosen slots.
      */
-    void handOver(Effects effects) {
+    void transferLeadership(Effects effects) {
         int heir = leadershipTransfer.selectSuccessor();
         if (heir != 0) {
             Ballot givenUp = proposer.ballot();

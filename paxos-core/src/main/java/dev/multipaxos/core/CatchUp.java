@@ -40,7 +40,7 @@ final class CatchUp {
         this.members = members;
         this.log = log;
         this.learner = learner;
-        this.chosenUpTo = new PerMember(members.seats(), 0);
+        this.chosenUpTo = new PerMember(members.indexCount(), 0);
         this.above = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks(), members::responseTicks);
         this.lost = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks(), members::responseTicks);
     }
@@ -49,7 +49,7 @@ final class CatchUp {
     void note(int node, long prefix) {
         // This node's own report is ignored, because the node may have lost the values of chosen slots.
         if (node != self) {
-            chosenUpTo.raise(members.seatOf(node), prefix);
+            chosenUpTo.raise(members.memberIndexOf(node), prefix);
         }
     }
 
@@ -64,15 +64,15 @@ final class CatchUp {
     }
 
     /** Discards the reports of the member in this seat. */
-    void forget(int seat) {
-        chosenUpTo.forget(seat);
-        above.forget(seat);
-        lost.forget(seat);
+    void forget(int memberIndex) {
+        chosenUpTo.forget(memberIndex);
+        above.forget(memberIndex);
+        lost.forget(memberIndex);
     }
 
     /** Returns the chosen prefix that the member in this seat has reported. */
-    long knownOf(int seat) {
-        return chosenUpTo.of(seat);
+    long knownOf(int memberIndex) {
+        return chosenUpTo.of(memberIndex);
     }
 
     /** Returns the last slot before the missing range that this fetch requests. */
@@ -111,7 +111,7 @@ final class CatchUp {
         if (!isBehind(fetch)) {
             fetch.reset();
         } else if (hasCapacity(fetch) && fetch.isDue(prefix(fetch) + 1)) {
-            ask(fetch, nextProvider(fetch), effects);
+            sendRequest(fetch, nextProvider(fetch), effects);
         }
     }
 
@@ -126,27 +126,27 @@ final class CatchUp {
                 hasCapacity(above) && log.end() - prefix(above) >= Math.min(parameters.alpha() / 2 + 1, missing);
         if (missing > 0
                 && worthwhile
-                && above.isAnswered(prefix(above))
-                && chosenUpTo.of(above.asked()) > prefix(above)) {
-            ask(above, above.asked(), effects);
+                && above.isServed(prefix(above))
+                && chosenUpTo.of(above.target()) > prefix(above)) {
+            sendRequest(above, above.target(), effects);
         }
     }
 
     /** Handles a node's report that its response is in transit, and returns whether this node awaits that response. */
     boolean onPending(int node) {
-        int seat = members.seatOf(node);
-        boolean awaitsLost = lost.onPending(seat);
-        return above.onPending(seat) || awaitsLost;
+        int index = members.memberIndexOf(node);
+        boolean awaitsLost = lost.onPending(index);
+        return above.onPending(index) || awaitsLost;
     }
 
     private int nextProvider(Fetch fetch) {
-        if (fetch.isPending() && fetch.asked() >= 0) {
-            return fetch.asked();
+        if (fetch.isPending() && fetch.target() >= 0) {
+            return fetch.target();
         }
-        for (int i = 1; i <= members.seats(); i++) {
-            int seat = Math.floorMod(fetch.asked() + i, members.seats());
-            if (reach(fetch, seat) > prefix(fetch)) {
-                return seat;
+        for (int i = 1; i <= members.indexCount(); i++) {
+            int index = Math.floorMod(fetch.target() + i, members.indexCount());
+            if (reach(fetch, index) > prefix(fetch)) {
+                return index;
             }
         }
         throw new IllegalStateException("no member is ahead of slot " + prefix(fetch));
@@ -161,23 +161,23 @@ final class CatchUp {
      * conclusive: a member may since have lost a slot that it reported, and followers do not report to each other at
      * all.
      */
-    private long reach(Fetch fetch, int seat) {
-        if (members.node(seat) == self) {
+    private long reach(Fetch fetch, int memberIndex) {
+        if (members.node(memberIndex) == self) {
             return fetch == lost ? log.base() : 0;
         }
-        return fetch.isUnanswered() ? known() : chosenUpTo.of(seat);
+        return fetch.isUnavailable() ? known() : chosenUpTo.of(memberIndex);
     }
 
     /** Requests the missing slots up to the next slot that this node knows to be chosen. */
-    private void ask(Fetch fetch, int seat, Effects effects) {
+    private void sendRequest(Fetch fetch, int memberIndex, Effects effects) {
         long first = prefix(fetch) + 1;
-        fetch.ask(seat, first);
-        long most = Math.min(reach(fetch, seat), end(fetch));
+        fetch.onRequestSent(memberIndex, first);
+        long most = Math.min(reach(fetch, memberIndex), end(fetch));
         long last = first;
         while (last < most && (fetch == lost || !log.isChosen(last + 1))) {
             last++;
         }
-        effects.send(members.node(seat), new CatchUpRequest(first, last, true));
+        effects.send(members.node(memberIndex), new CatchUpRequest(first, last, true));
     }
 
     /**
@@ -188,7 +188,7 @@ final class CatchUp {
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();
         long last = Math.min(message.toSlot(), learner.chosenUpTo());
-        int bytesMax = message.inParts() ? parameters.answerBytes() : parameters.chunkBytes();
+        int bytesMax = message.inParts() ? parameters.responseBytes() : parameters.chunkBytes();
         if (first <= log.base() && first <= last) {
             effects.readLog(from, first, Math.min(last, log.base()), bytesMax);
             first = log.base() + 1;
@@ -211,18 +211,18 @@ final class CatchUp {
 
     /** Sends values from memory or from the journal, in chunks. */
     void reply(int to, long fromSlot, List<Value> values, Effects effects) {
-        int said = 0;
+        int sent = 0;
         long bytes = 0;
         for (int i = 0; i < values.size(); i++) {
             int size = values.get(i).bytes() + Parameters.ENTRY_OVERHEAD_BYTES;
-            if (i > said && bytes + size > parameters.chunkBytes()) {
-                reply(to, fromSlot + said, values.subList(said, i), true, effects);
-                said = i;
+            if (i > sent && bytes + size > parameters.chunkBytes()) {
+                reply(to, fromSlot + sent, values.subList(sent, i), true, effects);
+                sent = i;
                 bytes = 0;
             }
             bytes += size;
         }
-        reply(to, fromSlot + said, values.subList(said, values.size()), false, effects);
+        reply(to, fromSlot + sent, values.subList(sent, values.size()), false, effects);
     }
 
     private void reply(int to, long fromSlot, List<Value> values, boolean more, Effects effects) {
@@ -236,15 +236,16 @@ final class CatchUp {
     void onLearned(int from, CatchUpReply reply, Effects effects) {
         Fetch fetch = learner.isRebuilding() && reply.fromSlot() <= log.base() ? lost : above;
         long last = reply.fromSlot() + reply.values().size() - 1;
-        boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
-        int seat = members.seatOf(from);
+        boolean helped =
+                fetch.requestedFrom() >= reply.fromSlot() && fetch.requestedFrom() <= last && prefix(fetch) >= last;
+        int index = members.memberIndexOf(from);
         // A response may consist of several parts. Wait for the next part, unless the fetch is already past the end of
         // this reply, which means that a later part has arrived.
         if (helped && reply.more() && prefix(fetch) == last) {
             fetch.expectNextPart(last + 1);
-        } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, seat) > prefix(fetch)) {
-            ask(fetch, seat, effects);
-        } else if (last < fetch.askedFrom() && !reply.values().isEmpty() && !reply.more()) {
+        } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, index) > prefix(fetch)) {
+            sendRequest(fetch, index, effects);
+        } else if (last < fetch.requestedFrom() && !reply.values().isEmpty() && !reply.more()) {
             fetch.onRepeated();
         }
     }

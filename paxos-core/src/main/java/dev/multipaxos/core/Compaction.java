@@ -43,9 +43,9 @@ final class Compaction {
         this.members = members;
         this.log = log;
         this.learner = learner;
-        this.holds = new PerMember(members.seats(), 0);
+        this.holds = new PerMember(members.indexCount(), 0);
         this.countdown = parameters.heartbeatTicks();
-        holds.set(members.seatOf(self), learner.executed());
+        holds.set(members.memberIndexOf(self), learner.executed());
         if (learner.isRebuilding()) {
             owedFrom = learner.executed();
             owedUpTo = log.base();
@@ -120,11 +120,11 @@ final class Compaction {
     }
 
     private long holdsOf(int node) {
-        return holds.of(members.seatOf(node));
+        return holds.of(members.memberIndexOf(node));
     }
 
     void onHolds(int from, Holds message) {
-        holds.raise(members.seatOf(from), message.upTo());
+        holds.raise(members.memberIndexOf(from), message.upTo());
     }
 
     /** Returns the seats of the members that have reported holding this prefix. */
@@ -133,8 +133,8 @@ final class Compaction {
     }
 
     /** Discards the reports of the member in this seat. */
-    void forget(int seat) {
-        holds.forget(seat);
+    void forget(int memberIndex) {
+        holds.forget(memberIndex);
     }
 
     /**
@@ -161,7 +161,7 @@ final class Compaction {
     /** Records that a durable snapshot from another member has replaced the log up to this slot. */
     void install(long upTo) {
         onSnapshot(upTo);
-        holds.raise(members.seatOf(self), upTo);
+        holds.raise(members.memberIndexOf(self), upTo);
     }
 
     /** On the leader, marks the prefix that all members hold as cleared, which allows its slots to be evicted. */

@@ -315,7 +315,7 @@ final class Election {
     }
 
     /** Restarts a candidate's timer, so that a long response does not time out while its chunks keep arriving. */
-    void onAnswer() {
+    void onResponse() {
         if (phase == Phase.PREPARING) {
             countdown = timeout();
         }
@@ -348,18 +348,18 @@ final class Election {
      * ballot, it has not granted a lease that forbids supporting the candidate, and it supports no other candidate. Of
      * two nodes that request pre-votes from each other, the one with the lower ballot gives way.
      */
-    PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
-        int asker = message.ballot().node();
+    PreVoteReply respond(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
+        int requester = message.ballot().node();
         boolean givesWay = candidate == self && phase == Phase.PRE_VOTING && preVoted.isBelow(message.ballot());
         boolean grants = phase != Phase.LEADING
                 && leaderTimeoutTicks == 0
                 && !barred
                 && promised.isBelow(message.ballot())
-                && (supportTicks == 0 || candidate == asker || givesWay);
+                && (supportTicks == 0 || candidate == requester || givesWay);
         // A node that lags, or that is no voter, will not start phase 1 soon.
-        boolean canWin = message.chosenUpTo() >= chosenUpTo && (voterSet().seats() & members.bit(asker)) != 0;
-        if (grants && canWin && candidate != asker) {
-            support(asker);
+        boolean canWin = message.chosenUpTo() >= chosenUpTo && (voterSet().mask() & members.bit(requester)) != 0;
+        if (grants && canWin && candidate != requester) {
+            support(requester);
         }
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
     }
@@ -400,9 +400,9 @@ final class Election {
     /**
      * Discards the responses of the member in this seat.
      */
-    void forget(int seat) {
-        granted &= ~(1L << seat);
-        heard &= ~(1L << seat);
+    void forget(int memberIndex) {
+        granted &= ~(1L << memberIndex);
+        heard &= ~(1L << memberIndex);
     }
 
     /** Shortens the running timers to the current T, which has changed with the response time. */

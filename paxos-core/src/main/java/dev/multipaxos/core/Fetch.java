@@ -11,28 +11,29 @@ final class Fetch {
     /**
      * The complete state as an immutable value.
      *
-     * @param asked the seat (local index, see {@link Members}) of the member that was asked last, or -1 before the
+     * @param target the seat (local index, see {@link Members}) of the member that was asked last, or -1 before the
      *     first request
-     * @param askedFrom the first slot of the last request, or 0 if no slot is missing
+     * @param requestedFrom the first slot of the last request, or 0 if no slot is missing
      * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
-     * @param requestCount the number of requests that were sent for the slot {@code askedFrom}
+     * @param requestCount the number of requests that were sent for the slot {@code requestedFrom}
      * @param isPending whether, since the last request, the member has shown that more of its response is in transit
      */
-    record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount, boolean isPending) {}
+    record State(
+            int target, long requestedFrom, int timeoutTicks, int countdown, int requestCount, boolean isPending) {}
 
     /**
-     * {@link #isUnanswered} becomes true after this many requests for the same slot. By then, this node has asked one
+     * {@link #isUnavailable} becomes true after this many requests for the same slot. By then, this node has asked one
      * member that is known to have the slot, and possibly a second member.
      */
-    private static final int UNANSWERED_REQUESTS_MAX = 2;
+    private static final int FAILED_REQUESTS_MAX = 2;
 
     private final int timeoutTicksMin;
     private final int timeoutTicksMax;
     private final IntSupplier responseTicks;
     private int timeoutTicks;
-    private int asked = -1;
-    private long askedFrom;
+    private int target = -1;
+    private long requestedFrom;
     private int countdown;
     private int requestCount;
     private boolean isPending;
@@ -46,22 +47,22 @@ final class Fetch {
         this.countdown = timeoutTicksMin;
     }
 
-    int asked() {
-        return asked;
+    int target() {
+        return target;
     }
 
-    long askedFrom() {
-        return askedFrom;
+    long requestedFrom() {
+        return requestedFrom;
     }
 
     /** Returns whether the last request was served and no other request has been sent since. */
-    boolean isAnswered(long prefix) {
-        return asked >= 0 && askedFrom != 0 && askedFrom <= prefix;
+    boolean isServed(long prefix) {
+        return target >= 0 && requestedFrom != 0 && requestedFrom <= prefix;
     }
 
     /** Returns whether the members that were asked for the first missing slot appear not to have it. */
-    boolean isUnanswered() {
-        return requestCount >= UNANSWERED_REQUESTS_MAX;
+    boolean isUnavailable() {
+        return requestCount >= FAILED_REQUESTS_MAX;
     }
 
     boolean isPending() {
@@ -69,8 +70,8 @@ final class Fetch {
     }
 
     /** Handles a report that a response is in transit, and returns whether the report is from the asked member. */
-    boolean onPending(int seat) {
-        if (seat < 0 || seat != asked || askedFrom == 0) {
+    boolean onPending(int memberIndex) {
+        if (memberIndex < 0 || memberIndex != target || requestedFrom == 0) {
             return false;
         }
         isPending = true;
@@ -79,13 +80,13 @@ final class Fetch {
     }
 
     /** Stops waiting for the member in this seat. */
-    void forget(int seat) {
-        isPending &= seat != asked;
+    void forget(int memberIndex) {
+        isPending &= memberIndex != target;
     }
 
     /** Resets the fetch when no slot is missing. */
     void reset() {
-        askedFrom = 0;
+        requestedFrom = 0;
         requestCount = 0;
         isPending = false;
         timeoutTicks = timeoutTicksMin;
@@ -96,8 +97,8 @@ final class Fetch {
      * Advances the timer by one tick, and returns whether it is time to request {@code next}, the first missing slot.
      */
     boolean isDue(long next) {
-        if (askedFrom != next) { // The fetch made progress, or this node has just started to lag.
-            askedFrom = next;
+        if (requestedFrom != next) { // The fetch made progress, or this node has just started to lag.
+            requestedFrom = next;
             requestCount = 0;
             countdown = timeoutTicks + responseTicks.getAsInt();
         }
@@ -109,17 +110,17 @@ final class Fetch {
     }
 
     /** Records that a member was asked for the range that starts at slot {@code next}. */
-    void ask(int seat, long next) {
-        asked = seat;
-        requestCount = Math.min(askedFrom == next ? requestCount + 1 : 1, UNANSWERED_REQUESTS_MAX);
-        askedFrom = next;
+    void onRequestSent(int memberIndex, long next) {
+        target = memberIndex;
+        requestCount = Math.min(requestedFrom == next ? requestCount + 1 : 1, FAILED_REQUESTS_MAX);
+        requestedFrom = next;
         isPending = false;
         countdown = timeoutTicks + responseTicks.getAsInt();
     }
 
     /** Records that another part of the response is in flight. That part starts at slot {@code next}. */
     void expectNextPart(long next) {
-        askedFrom = next;
+        requestedFrom = next;
         requestCount = 1;
         isPending = true;
         countdown = timeoutTicks + responseTicks.getAsInt();
@@ -134,12 +135,12 @@ final class Fetch {
     }
 
     State state() {
-        return new State(asked, askedFrom, timeoutTicks, countdown, requestCount, isPending);
+        return new State(target, requestedFrom, timeoutTicks, countdown, requestCount, isPending);
     }
 
     void restore(State state) {
-        asked = state.asked();
-        askedFrom = state.askedFrom();
+        target = state.target();
+        requestedFrom = state.requestedFrom();
         timeoutTicks = state.timeoutTicks();
         countdown = state.countdown();
         requestCount = state.requestCount();

@@ -52,12 +52,12 @@ final class LeadershipTransfer {
     }
 
     /** Starts a transfer, unless one is in progress or no member is eligible. */
-    void begin(int wanted, List<Integer> unable) {
+    void begin(int wanted, List<Integer> ineligible) {
         if (isInProgress()) {
             return;
         }
         to = wanted;
-        except = unable;
+        except = ineligible;
         if (eligibleSuccessors() == 0) {
             abandon();
         } else {
@@ -90,7 +90,7 @@ final class LeadershipTransfer {
      * a voter for the next slot.
      */
     private long eligibleSuccessors() {
-        long eligibleSuccessors = members.of(learner.chosenUpTo() + 1).seats() & ~members.bit(self);
+        long eligibleSuccessors = members.of(learner.chosenUpTo() + 1).mask() & ~members.bit(self);
         for (int node : except) {
             eligibleSuccessors &= ~members.bit(node);
         }
@@ -110,10 +110,10 @@ final class LeadershipTransfer {
         int selectSuccessor = 0;
         long furthest = learner.chosenUpTo() - parameters.alpha();
         for (long left = eligibleSuccessors() & election.heard(); left != 0; left &= left - 1) {
-            int seat = Long.numberOfTrailingZeros(left);
-            if (catchUp.knownOf(seat) > furthest) {
-                furthest = catchUp.knownOf(seat);
-                selectSuccessor = members.node(seat);
+            int index = Long.numberOfTrailingZeros(left);
+            if (catchUp.knownOf(index) > furthest) {
+                furthest = catchUp.knownOf(index);
+                selectSuccessor = members.node(index);
             }
         }
         return selectSuccessor;

@@ -26,31 +26,32 @@ final class Lease {
      *     there is none
      * @param grantedUntil the end of that lease
      * @param awaitedUntil the end of any leases that this node may have granted before it restarted
-     * @param askedAt for each seat (a member's local index, see {@link Members}), the send time of the last lease
+     * @param requestedAt for each seat (a member's local index, see {@link Members}), the send time of the last lease
      *     request that the member granted to this leader
      */
-    record State(long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> askedAt)
+    record State(
+            long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> requestedAt)
             implements ReplicaState.Part {}
 
     private final int self;
     private final Parameters parameters;
     private final Members members;
     private final Learner learner;
-    private final PerMember askedAt;
+    private final PerMember requestedAt;
     private long now;
     private long grantMax;
     private Ballot grantedTo = Ballot.ZERO;
     private long grantedUntil;
     private long awaitedUntil;
-    private long heldUntil = NEVER; // This is derived from askedAt and the current set of voters.
-    private @Nullable VoterSet cachedElectorate; // The set of voters for which heldUntil was computed.
+    private long heldUntil = NEVER; // This is derived from requestedAt and the current set of voters.
+    private @Nullable VoterSet cachedVoters; // The set of voters for which heldUntil was computed.
 
     Lease(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
         this.parameters = parameters;
         this.members = members;
         this.learner = learner;
-        this.askedAt = new PerMember(members.seats(), NEVER);
+        this.requestedAt = new PerMember(members.indexCount(), NEVER);
         drop();
     }
 
@@ -118,12 +119,12 @@ final class Lease {
     }
 
     /** Records that a member has granted a lease that this leader requested at its current ballot. */
-    void onGrant(int from, long askedNanos) {
-        if (wanted() == 0 || askedNanos > now) {
+    void onGrant(int from, long requestedNanos) {
+        if (wanted() == 0 || requestedNanos > now) {
             return; // This leader made no such request.
         }
-        askedAt.raise(members.seatOf(from), askedNanos);
-        cachedElectorate = null;
+        requestedAt.raise(members.memberIndexOf(from), requestedNanos);
+        cachedVoters = null;
     }
 
     /**
@@ -136,24 +137,24 @@ final class Lease {
         if (wanted() == 0) {
             return NEVER;
         }
-        long others = voterSet.seats() & ~members.bit(self);
+        long others = voterSet.mask() & ~members.bit(self);
         // Start with the newest grant. If the other voters cannot form a quorum without this node, the loop does not
         // run, and the newest grant determines the end of the lease.
-        long oldest = askedAt.of(latestOf(others));
+        long oldest = requestedAt.of(latestOf(others));
         while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);
-            oldest = askedAt.of(latest);
+            oldest = requestedAt.of(latest);
             others &= ~(1L << latest);
         }
         return oldest == NEVER ? NEVER : oldest + parameters.leaseUseNanos();
     }
 
-    private int latestOf(long seats) {
-        int latest = Long.numberOfTrailingZeros(seats);
-        for (long left = seats; left != 0; left &= left - 1) {
-            int seat = Long.numberOfTrailingZeros(left);
-            if (askedAt.of(seat) > askedAt.of(latest)) {
-                latest = seat;
+    private int latestOf(long mask) {
+        int latest = Long.numberOfTrailingZeros(mask);
+        for (long left = mask; left != 0; left &= left - 1) {
+            int index = Long.numberOfTrailingZeros(left);
+            if (requestedAt.of(index) > requestedAt.of(latest)) {
+                latest = index;
             }
         }
         return latest;
@@ -165,27 +166,27 @@ final class Lease {
      */
     long heldUntil() {
         VoterSet voterSet = members.of(learner.chosenUpTo() + 1);
-        if (!voterSet.equals(cachedElectorate)) {
-            cachedElectorate = voterSet;
+        if (!voterSet.equals(cachedVoters)) {
+            cachedVoters = voterSet;
             heldUntil = count(voterSet);
         }
         return heldUntil;
     }
 
     /** Discards the grant from the member in this seat. */
-    void forget(int seat) {
-        askedAt.forget(seat);
-        cachedElectorate = null;
+    void forget(int memberIndex) {
+        requestedAt.forget(memberIndex);
+        cachedVoters = null;
     }
 
     /** Discards all grants when this node stops leading. */
     void drop() {
-        askedAt.forgetAll();
-        cachedElectorate = null;
+        requestedAt.forgetAll();
+        cachedVoters = null;
     }
 
     State state() {
-        return new State(now, grantMax, grantedTo, grantedUntil, awaitedUntil, askedAt.toList());
+        return new State(now, grantMax, grantedTo, grantedUntil, awaitedUntil, requestedAt.toList());
     }
 
     void restore(State state) {
@@ -194,7 +195,7 @@ final class Lease {
         grantedTo = state.grantedTo();
         grantedUntil = state.grantedUntil();
         awaitedUntil = state.awaitedUntil();
-        askedAt.restore(state.askedAt());
-        cachedElectorate = null;
+        requestedAt.restore(state.requestedAt());
+        cachedVoters = null;
     }
 }

@@ -78,7 +78,7 @@ final class Members {
         this.readUpTo = readUpTo;
         this.retentionTicks = new PerMember(0, 0);
         follow(register);
-        seatOfMember(self);
+        requireIndex(self);
     }
 
     private void follow(Register newRegister) {
@@ -87,22 +87,22 @@ final class Members {
         former = voterSet(before == null ? newRegister.members() : before);
         present = before == null ? former : voterSet(newRegister.members());
         presentFrom = before == null ? 0 : newRegister.version() + alpha;
-        for (int seat = 0; seat < nodes.length; seat++) {
-            long named = newRegister.storage(nodes[seat]);
-            if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
+        for (int index = 0; index < nodes.length; index++) {
+            long named = newRegister.storage(nodes[index]);
+            if (named != 0 && storages[index] != 0 && storages[index] != named) {
                 // The node's earlier messages came from a data directory other than the one that is recorded in the
                 // log.
-                resetSeat(seat);
+                resetIndex(index);
             }
         }
     }
 
     private VoterSet voterSet(Configuration configuration) {
-        long seats = 0;
+        long mask = 0;
         for (int i = 0; i < configuration.size(); i++) {
-            seats |= 1L << seatOfMember(configuration.member(i));
+            mask |= 1L << requireIndex(configuration.member(i));
         }
-        return new VoterSet(seats, configuration.quorums(), configuration.zones(this::bit));
+        return new VoterSet(mask, configuration.quorums(), configuration.zones(this::bit));
     }
 
     /** Returns the ticks within which the members nearly always respond; 0 on a local network. */
@@ -117,10 +117,10 @@ final class Members {
     // ---- seats
 
     /** Returns the seat of a node, or a negative number if it has none. */
-    int seatOf(int node) {
-        for (int seat = 0; seat < nodes.length; seat++) {
-            if (nodes[seat] == node) {
-                return seat;
+    int memberIndexOf(int node) {
+        for (int index = 0; index < nodes.length; index++) {
+            if (nodes[index] == node) {
+                return index;
             }
         }
         return -1;
@@ -128,27 +128,27 @@ final class Members {
 
     /** Returns the set that contains only the given node, or the empty set if the node has no seat. */
     long bit(int node) {
-        int seat = seatOf(node);
-        return seat < 0 ? 0 : 1L << seat;
+        int index = memberIndexOf(node);
+        return index < 0 ? 0 : 1L << index;
     }
 
-    int node(int seat) {
-        return nodes[seat];
+    int node(int index) {
+        return nodes[index];
     }
 
     /** Returns the number of seats. */
-    int seats() {
+    int indexCount() {
         return nodes.length;
     }
 
     /** Returns the seat of a node, and assigns a seat if necessary. Throws an exception if no seat is available. */
-    private int seatOfMember(int node) {
-        int seat = seat(node, nonMemberTicks);
-        if (seat < 0) {
+    private int requireIndex(int node) {
+        int index = assignIndex(node, nonMemberTicks);
+        if (index < 0) {
             throw new IllegalStateException("node " + self + " cannot track node " + node + " in addition to "
                     + Arrays.toString(nodes) + ": the maximum is " + Configuration.MEMBERS_MAX + " nodes");
         }
-        return seat;
+        return index;
     }
 
     /**
@@ -156,28 +156,28 @@ final class Members {
      * messages. If all seats are taken, this method reuses a seat that expires within the given number of ticks.
      * Returns a negative number if there is no such seat.
      */
-    private int seat(int node, int ticks) {
-        int seat = seatOf(node);
-        if (seat < 0 && nodes.length < Configuration.MEMBERS_MAX) {
-            seat = nodes.length;
-            nodes = Arrays.copyOf(nodes, seat + 1);
-            storages = Arrays.copyOf(storages, seat + 1);
-            nodes[seat] = node;
+    private int assignIndex(int node, int ticks) {
+        int index = memberIndexOf(node);
+        if (index < 0 && nodes.length < Configuration.MEMBERS_MAX) {
+            index = nodes.length;
+            nodes = Arrays.copyOf(nodes, index + 1);
+            storages = Arrays.copyOf(storages, index + 1);
+            nodes[index] = node;
         }
-        for (int other = 0; seat < 0 && other < nodes.length; other++) {
+        for (int other = 0; index < 0 && other < nodes.length; other++) {
             if (nodes[other] != self && !register.isMember(nodes[other]) && retentionTicks.of(other) <= ticks) {
-                resetSeat(other);
+                resetIndex(other);
                 nodes[other] = node;
-                seat = other;
+                index = other;
             }
         }
-        return seat;
+        return index;
     }
 
-    private void resetSeat(int seat) {
-        storages[seat] = 0;
-        retentionTicks.forget(seat);
-        forget.accept(seat);
+    private void resetIndex(int index) {
+        storages[index] = 0;
+        retentionTicks.forget(index);
+        forget.accept(index);
     }
 
     /**
@@ -186,22 +186,22 @@ final class Members {
      * carries a new storage id, the node's earlier votes, promises and other recorded state are discarded.
      */
     boolean admits(int node, long storage) {
-        int seat = seat(node, 0);
-        if (seat < 0) {
+        int index = assignIndex(node, 0);
+        if (index < 0) {
             return false;
         }
-        if (storage != 0 && storages[seat] != storage) {
+        if (storage != 0 && storages[index] != storage) {
             long named = register.storage(node);
             if (named != 0 && named != storage) {
                 return false;
             }
-            if (storages[seat] != 0) {
-                resetSeat(seat);
+            if (storages[index] != 0) {
+                resetIndex(index);
             }
-            storages[seat] = storage;
+            storages[index] = storage;
         }
-        if (node != self && (needed() & 1L << seat) == 0) {
-            retentionTicks.set(seat, nonMemberTicks);
+        if (node != self && (needed() & 1L << index) == 0) {
+            retentionTicks.set(index, nonMemberTicks);
         }
         return true;
     }
@@ -218,14 +218,14 @@ final class Members {
 
     /** Returns the storage id that the node's accepted messages carry, or 0 if no message has been received. */
     long storage(int node) {
-        int seat = seatOf(node);
-        return node == self ? ownStorage : seat < 0 ? 0 : storages[seat];
+        int index = memberIndexOf(node);
+        return node == self ? ownStorage : index < 0 ? 0 : storages[index];
     }
 
     void onTick() {
-        for (int seat = 0; seat < nodes.length; seat++) {
-            if (retentionTicks.of(seat) > 0) {
-                retentionTicks.set(seat, retentionTicks.of(seat) - 1);
+        for (int index = 0; index < nodes.length; index++) {
+            if (retentionTicks.of(index) > 0) {
+                retentionTicks.set(index, retentionTicks.of(index) - 1);
             }
         }
     }
@@ -305,7 +305,7 @@ final class Members {
      * former voters. This node retains any data that these voters may still need.
      */
     long needed() {
-        return former.seats() | present.seats();
+        return former.mask() | present.mask();
     }
 
     /** Returns the newest set of voters, which might not have taken effect yet. */
@@ -316,12 +316,12 @@ final class Members {
     /** Returns whether this node, with its current data directory, is a voter for the slot. */
     boolean decides(long slot) {
         long named = register.storage(self);
-        return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);
+        return (of(slot).mask() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);
     }
 
     /** Returns whether this node is the only voter for the slot. */
     boolean isAlone(long slot) {
-        return of(slot).seats() == bit(self);
+        return of(slot).mask() == bit(self);
     }
 
     State state() {

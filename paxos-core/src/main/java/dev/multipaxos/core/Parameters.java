@@ -215,7 +215,7 @@ public record Parameters(
     }
 
     /** Returns the approximate maximum size of one response, across all its chunks. */
-    int answerBytes() {
+    int responseBytes() {
         return CHUNKS_PER_RESPONSE * chunkBytes;
     }
 

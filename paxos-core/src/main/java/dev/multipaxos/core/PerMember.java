@@ -12,35 +12,35 @@ final class PerMember {
     private final long defaultValue;
     private long[] numbers;
 
-    PerMember(int seats, long defaultValue) {
+    PerMember(int indexCount, long defaultValue) {
         this.defaultValue = defaultValue;
-        this.numbers = new long[seats];
+        this.numbers = new long[indexCount];
         Arrays.fill(numbers, defaultValue);
     }
 
-    long of(int seat) {
-        return seat < numbers.length ? numbers[seat] : defaultValue;
+    long of(int index) {
+        return index < numbers.length ? numbers[index] : defaultValue;
     }
 
     /** Sets the seat's number, but only if the new number is higher than the current number. */
-    void raise(int seat, long number) {
-        if (number > of(seat)) {
-            set(seat, number);
+    void raise(int index, long number) {
+        if (number > of(index)) {
+            set(index, number);
         }
     }
 
-    void set(int seat, long number) {
-        if (seat >= numbers.length) {
+    void set(int index, long number) {
+        if (index >= numbers.length) {
             int before = numbers.length;
-            numbers = Arrays.copyOf(numbers, seat + 1);
+            numbers = Arrays.copyOf(numbers, index + 1);
             Arrays.fill(numbers, before, numbers.length, defaultValue);
         }
-        numbers[seat] = number;
+        numbers[index] = number;
     }
 
-    void forget(int seat) {
-        if (seat < numbers.length) {
-            numbers[seat] = defaultValue;
+    void forget(int index) {
+        if (index < numbers.length) {
+            numbers[index] = defaultValue;
         }
     }
 
@@ -58,9 +58,9 @@ final class PerMember {
     }
 
     /** Returns the lowest number in a non-empty set of seats. */
-    long min(long seats) {
+    long min(long mask) {
         long min = Long.MAX_VALUE;
-        for (long left = seats; left != 0; left &= left - 1) {
+        for (long left = mask; left != 0; left &= left - 1) {
             min = Math.min(min, of(Long.numberOfTrailingZeros(left)));
         }
         return min;
@@ -68,13 +68,13 @@ final class PerMember {
 
     /** Returns the set of seats whose number is at least {@code number}. */
     long atLeast(long number) {
-        long seats = 0;
-        for (int seat = 0; seat < numbers.length; seat++) {
-            if (numbers[seat] >= number) {
-                seats |= 1L << seat;
+        long mask = 0;
+        for (int index = 0; index < numbers.length; index++) {
+            if (numbers[index] >= number) {
+                mask |= 1L << index;
             }
         }
-        return seats;
+        return mask;
     }
 
     List<Long> toList() {

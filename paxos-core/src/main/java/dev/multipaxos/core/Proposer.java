@@ -105,12 +105,12 @@ final class Proposer {
     void prepare(Ballot fresh, Ballot givenUp, Effects effects) {
         ballot = fresh;
         releases = givenUp;
-        recovery = new Recovery(members.seats(), learner.chosenUpTo() + 1);
+        recovery = new Recovery(members.indexCount(), learner.chosenUpTo() + 1);
         slotIn = learner.chosenUpTo() + 1;
         resendBelow = slotIn;
         announcedUpTo = 0;
         bytesInFlight = 0;
-        askForPromises(effects);
+        requestPromises(effects);
     }
 
     /**
@@ -122,15 +122,15 @@ final class Proposer {
     }
 
     /** Sets the prospective members, which receive the same requests as members. */
-    void invite(long seats) {
-        invited = seats;
+    void invite(long mask) {
+        invited = mask;
     }
 
     /**
      * Sends a prepare request to each node whose response is incomplete. Initially every node receives the request,
      * including this node.
      */
-    void askForPromises(Effects effects) {
+    void requestPromises(Effects effects) {
         Recovery merging = recovery;
         if (merging == null) {
             return;
@@ -139,16 +139,16 @@ final class Proposer {
         long own = members.bit(self);
         // Ask the local acceptor first, because its promise must be durable before any peer sees the ballot.
         if ((silent & own) != 0) {
-            askForPromise(members.seatOf(self), merging, effects);
+            requestPromise(members.memberIndexOf(self), merging, effects);
         }
         for (long left = silent & ~own; left != 0; left &= left - 1) {
-            askForPromise(Long.numberOfTrailingZeros(left), merging, effects);
+            requestPromise(Long.numberOfTrailingZeros(left), merging, effects);
         }
     }
 
-    private void askForPromise(int seat, Recovery merging, Effects effects) {
-        Prepare prepare = new Prepare(ballot, merging.fromSlot(), merging.resumeAt(seat), releases);
-        int node = members.node(seat);
+    private void requestPromise(int memberIndex, Recovery merging, Effects effects) {
+        Prepare prepare = new Prepare(ballot, merging.fromSlot(), merging.resumeAt(memberIndex), releases);
+        int node = members.node(memberIndex);
         if (node == self) {
             acceptor.onPrepare(self, prepare, effects);
         } else {
@@ -178,13 +178,13 @@ final class Proposer {
         if (merging == null) {
             return false;
         }
-        int seat = members.seatOf(from);
-        boolean news = merging.onPromise(seat, message);
+        int index = members.memberIndexOf(from);
+        boolean progressed = merging.onPromise(index, message);
         slotIn = Math.max(slotIn, merging.top() + 1);
-        if (message.more() && (merging.complete() & 1L << seat) == 0) {
-            askForPromise(seat, merging, effects);
+        if (message.more() && (merging.complete() & 1L << index) == 0) {
+            requestPromise(index, merging, effects);
         }
-        return news;
+        return progressed;
     }
 
     /**
@@ -209,7 +209,7 @@ final class Proposer {
     }
 
     /** Returns the seats of the nodes whose promises have arrived completely. */
-    long answered() {
+    long responded() {
         return recovery == null ? 0 : recovery.complete();
     }
 
@@ -388,12 +388,12 @@ final class Proposer {
     }
 
     /** Discards the promises and votes of the member in this seat. */
-    void forget(int seat) {
+    void forget(int memberIndex) {
         if (recovery != null) {
-            recovery.forget(seat);
+            recovery.forget(memberIndex);
         }
         for (int i = 0; i < votes.length; i++) {
-            votes[i] &= ~(1L << seat);
+            votes[i] &= ~(1L << memberIndex);
         }
     }
 

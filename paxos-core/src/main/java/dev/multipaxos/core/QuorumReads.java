@@ -30,32 +30,32 @@ final class QuorumReads {
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens (identifiers from the caller) of the reads that the round serves
-     * @param asked the voters that were queried. When the round began, they were the voters of the next slot to execute
+     * @param voters the voters that were queried. When the round began, they were the voters of the next slot to execute
      *     on this node
-     * @param answered the members that have responded, with one bit per seat (a node's index in {@link Members})
+     * @param responded the members that have responded, with one bit per seat (a node's index in {@link Members})
      * @param upTo the highest slot that any member has reported in this round; the reads run after this slot
      * @param ticks the ticks left until the round times out
      */
-    record Round(long number, List<Long> reads, VoterSet asked, long answered, long upTo, int ticks) {
+    record Round(long number, List<Long> reads, VoterSet voters, long responded, long upTo, int ticks) {
 
-        boolean isAnswered() {
-            return asked.isPhase1Quorum(answered);
+        boolean hasQuorum() {
+            return voters.isPhase1Quorum(responded);
         }
 
-        boolean isOver() {
+        boolean isExpired() {
             return ticks <= 0;
         }
 
-        Round with(long seat, long seen) {
-            return new Round(number, reads, asked, answered | seat, Math.max(upTo, seen), ticks);
+        Round with(long bit, long seen) {
+            return new Round(number, reads, voters, responded | bit, Math.max(upTo, seen), ticks);
         }
 
-        Round without(long seat) {
-            return new Round(number, reads, asked, answered & ~seat, upTo, ticks);
+        Round without(long bit) {
+            return new Round(number, reads, voters, responded & ~bit, upTo, ticks);
         }
 
         Round later() {
-            return new Round(number, reads, asked, answered, upTo, ticks - 1);
+            return new Round(number, reads, voters, responded, upTo, ticks - 1);
         }
     }
 
@@ -63,10 +63,10 @@ final class QuorumReads {
      * The complete state, as a value.
      *
      * @param waiting the reads that arrived since the last round began
-     * @param asking the rounds in flight, oldest first
-     * @param begun the number of the last round
+     * @param pending the rounds in flight, oldest first
+     * @param lastRound the number of the last round
      */
-    record State(List<Long> waiting, List<Round> asking, long begun) implements ReplicaState.Part {}
+    record State(List<Long> waiting, List<Round> pending, long lastRound) implements ReplicaState.Part {}
 
     private final int self;
     private final int timeoutTicks;
@@ -74,8 +74,8 @@ final class QuorumReads {
     private final ReplicatedLog log;
     private final Learner learner;
     private List<Long> waiting = new ArrayList<>();
-    private final List<Round> asking = new ArrayList<>();
-    private long begun;
+    private final List<Round> pending = new ArrayList<>();
+    private long lastRound;
 
     QuorumReads(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
         this.self = self;
@@ -90,23 +90,23 @@ final class QuorumReads {
     }
 
     boolean isIdle() {
-        return waiting.isEmpty() && asking.isEmpty();
+        return waiting.isEmpty() && pending.isEmpty();
     }
 
     /** Starts a round for the waiting reads, and releases the reads whose round is complete. */
     void endTurn(Effects effects) {
-        if (!waiting.isEmpty() && asking.size() < ROUNDS_MAX) {
-            asking.add(ask(waiting, timeoutTicks + members.responseTicks(), effects));
+        if (!waiting.isEmpty() && pending.size() < ROUNDS_MAX) {
+            pending.add(startRound(waiting, timeoutTicks + members.responseTicks(), effects));
             waiting = new ArrayList<>();
         }
-        for (ListIterator<Round> each = asking.listIterator(); each.hasNext(); ) {
+        for (ListIterator<Round> each = pending.listIterator(); each.hasNext(); ) {
             Round round = each.next();
-            boolean isComplete = round.isAnswered() && learner.handedOut() >= round.upTo();
-            if (isComplete && members.of(round.upTo() + 1).equals(round.asked())) {
+            boolean isComplete = round.hasQuorum() && learner.handedOut() >= round.upTo();
+            if (isComplete && members.of(round.upTo() + 1).equals(round.voters())) {
                 round.reads().forEach(token -> effects.readReady(token, round.upTo()));
                 each.remove();
             } else if (isComplete) {
-                each.set(ask(round.reads(), round.ticks(), effects));
+                each.set(startRound(round.reads(), round.ticks(), effects));
             }
         }
     }
@@ -116,13 +116,13 @@ final class QuorumReads {
      * All earlier slots are chosen, so those voters are known. Round numbers do not repeat after a restart: a round's
      * number is at least the token (identifier) of its last read, and tokens keep increasing across restarts.
      */
-    private Round ask(List<Long> reads, int ticks, Effects effects) {
+    private Round startRound(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();
         VoterSet deciders = members.of(from + 1);
-        long own = members.decides(from + 1) ? members.bit(self) & deciders.seats() : 0;
-        begun = Math.max(begun + 1, reads.get(reads.size() - 1));
-        Round round = new Round(begun, reads, deciders, 0, from, ticks);
-        for (long left = deciders.seats() & ~members.bit(self); left != 0; left &= left - 1) {
+        long own = members.decides(from + 1) ? members.bit(self) & deciders.mask() : 0;
+        lastRound = Math.max(lastRound + 1, reads.get(reads.size() - 1));
+        Round round = new Round(lastRound, reads, deciders, 0, from, ticks);
+        for (long left = deciders.mask() & ~members.bit(self); left != 0; left &= left - 1) {
             effects.send(members.node(Long.numberOfTrailingZeros(left)), new QuorumRead(round.number()));
         }
         return own == 0 || !knowsAll() ? round : round.with(own, seen());
@@ -146,19 +146,19 @@ final class QuorumReads {
         }
     }
 
-    void onReply(int from, QuorumReadReply answer) {
-        asking.replaceAll(
-                round -> round.number() == answer.round() ? round.with(members.bit(from), answer.upTo()) : round);
+    void onReply(int from, QuorumReadReply reply) {
+        pending.replaceAll(
+                round -> round.number() == reply.round() ? round.with(members.bit(from), reply.upTo()) : round);
     }
 
     /** Refuses the reads that have timed out. A read times out if members do not respond or if a slot is not chosen. */
     void onTick(Effects effects) {
-        if (asking.isEmpty()) {
+        if (pending.isEmpty()) {
             return;
         }
-        asking.replaceAll(Round::later);
-        asking.stream().filter(Round::isOver).forEach(round -> round.reads().forEach(effects::readRefused));
-        asking.removeIf(Round::isOver);
+        pending.replaceAll(Round::later);
+        pending.stream().filter(Round::isExpired).forEach(round -> round.reads().forEach(effects::readRefused));
+        pending.removeIf(Round::isExpired);
     }
 
     /**
@@ -167,25 +167,25 @@ final class QuorumReads {
      */
     void refuseAll(Effects effects) {
         if (!isIdle()) { // This check avoids work in the common case.
-            asking.forEach(round -> round.reads().forEach(effects::readRefused));
+            pending.forEach(round -> round.reads().forEach(effects::readRefused));
             waiting.forEach(effects::readRefused);
-            asking.clear();
+            pending.clear();
             waiting.clear();
         }
     }
 
     /** Discards the responses from the node in the given seat. */
-    void forget(int seat) {
-        asking.replaceAll(round -> round.without(1L << seat));
+    void forget(int memberIndex) {
+        pending.replaceAll(round -> round.without(1L << memberIndex));
     }
 
     State state() {
-        return new State(List.copyOf(waiting), List.copyOf(asking), begun);
+        return new State(List.copyOf(waiting), List.copyOf(pending), lastRound);
     }
 
     void restore(State state) {
         waiting = new ArrayList<>(state.waiting());
-        asking.addAll(state.asking());
-        begun = state.begun();
+        pending.addAll(state.pending());
+        lastRound = state.lastRound();
     }
 }

@@ -35,25 +35,25 @@ final class ReadBarrier {
      * The complete state, as a value.
      *
      * @param waiting the reads that arrived since the last round began
-     * @param asking the rounds in flight, oldest first
-     * @param begun the number of the last round at this ballot
+     * @param pending the rounds in flight, oldest first
+     * @param lastRound the number of the last round at this ballot
      * @param confirmed for each seat (a node's index in {@link Members}), the last round that the node confirmed; 0 if
      *     the node confirmed none of the rounds in flight
      */
-    record State(List<Long> waiting, List<Round> asking, long begun, List<Long> confirmed)
+    record State(List<Long> waiting, List<Round> pending, long lastRound, List<Long> confirmed)
             implements ReplicaState.Part {}
 
     private final int self;
     private final Members members;
     private List<Long> waiting = new ArrayList<>();
-    private final ArrayDeque<Round> asking = new ArrayDeque<>();
-    private long begun;
+    private final ArrayDeque<Round> pending = new ArrayDeque<>();
+    private long lastRound;
     private final PerMember confirmed;
 
     ReadBarrier(int self, Members members) {
         this.self = self;
         this.members = members;
-        this.confirmed = new PerMember(members.seats(), 0);
+        this.confirmed = new PerMember(members.indexCount(), 0);
     }
 
     void onRead(long token) {
@@ -62,7 +62,7 @@ final class ReadBarrier {
 
     /** Returns the number of the last round if that round still awaits responses, and 0 otherwise. */
     long openRound() {
-        return asking.isEmpty() ? 0 : begun;
+        return pending.isEmpty() ? 0 : lastRound;
     }
 
     /**
@@ -72,13 +72,13 @@ final class ReadBarrier {
      * @return true if a round began and heartbeats must be sent to confirm it
      */
     boolean begin(long chosenUpTo, Effects effects) {
-        if (waiting.isEmpty() || asking.size() == ROUNDS_MAX) {
+        if (waiting.isEmpty() || pending.size() == ROUNDS_MAX) {
             return false;
         }
-        asking.add(new Round(++begun, chosenUpTo, waiting, members.of(chosenUpTo + 1)));
+        pending.add(new Round(++lastRound, chosenUpTo, waiting, members.of(chosenUpTo + 1)));
         waiting = new ArrayList<>();
-        confirm(self, begun, effects);
-        return !asking.isEmpty();
+        confirm(self, lastRound, effects);
+        return !pending.isEmpty();
     }
 
     /**
@@ -90,53 +90,53 @@ final class ReadBarrier {
     }
 
     private void confirm(int node, long round, Effects effects) {
-        if (asking.isEmpty() || round < asking.getFirst().number()) {
+        if (pending.isEmpty() || round < pending.getFirst().number()) {
             return;
         }
-        confirmed.raise(members.seatOf(node), round);
-        while (!asking.isEmpty()
-                && asking.getFirst()
+        confirmed.raise(members.memberIndexOf(node), round);
+        while (!pending.isEmpty()
+                && pending.getFirst()
                         .voterSet()
-                        .isPhase2Quorum(confirmed.atLeast(asking.getFirst().number()))) {
-            Round over = asking.removeFirst();
+                        .isPhase2Quorum(confirmed.atLeast(pending.getFirst().number()))) {
+            Round over = pending.removeFirst();
             over.reads().forEach(token -> effects.readReady(token, over.noted()));
         }
-        if (asking.isEmpty()) {
+        if (pending.isEmpty()) {
             confirmed.forgetAll();
         }
     }
 
     /** Discards the confirmations from the node in the given seat. */
-    void forget(int seat) {
-        confirmed.forget(seat);
+    void forget(int memberIndex) {
+        confirmed.forget(memberIndex);
     }
 
     /** Refuses all reads, because this node is no longer the leader. */
     void refuseAll(Effects effects) {
-        asking.forEach(round -> round.reads().forEach(effects::readRefused));
+        pending.forEach(round -> round.reads().forEach(effects::readRefused));
         waiting.forEach(effects::readRefused);
-        asking.clear();
+        pending.clear();
         waiting = new ArrayList<>();
-        begun = 0;
+        lastRound = 0;
         confirmed.forgetAll();
     }
 
     State state() {
         return new State(
                 List.copyOf(waiting),
-                asking.stream()
+                pending.stream()
                         .map(round ->
                                 new Round(round.number(), round.noted(), List.copyOf(round.reads()), round.voterSet()))
                         .toList(),
-                begun,
+                lastRound,
                 confirmed.toList());
     }
 
     void restore(State state) {
         waiting = new ArrayList<>(state.waiting());
-        asking.clear();
-        asking.addAll(state.asking());
-        begun = state.begun();
+        pending.clear();
+        pending.addAll(state.pending());
+        lastRound = state.lastRound();
         confirmed.restore(state.confirmed());
     }
 }

@@ -15,7 +15,7 @@ final class Reconfiguration {
      * The complete state, as a value.
      *
      * @param wanted the requested change, until it is in the log
-     * @param unable the nodes that currently cannot store values
+     * @param ineligible the nodes that currently cannot store values
      * @param proposedIn the slot in which the change was proposed at this ballot, or 0
      * @param settledIn the slot in which this leader, at its current ballot, proposed to settle the last change; 0 if
      *     it has not done so
@@ -24,7 +24,7 @@ final class Reconfiguration {
      */
     record State(
             Value.@Nullable Reconfigure wanted,
-            List<Integer> unable,
+            List<Integer> ineligible,
             long proposedIn,
             long settledIn,
             List<Long> responseTicks)
@@ -39,7 +39,7 @@ final class Reconfiguration {
     private final Compaction compaction;
     private final PerMember responseTicks = new PerMember(0, 0);
     private Value.@Nullable Reconfigure wanted;
-    private List<Integer> unable = List.of();
+    private List<Integer> ineligible = List.of();
     private long proposedIn;
     private long settledIn;
     private boolean isBackfilling;
@@ -62,8 +62,8 @@ final class Reconfiguration {
     }
 
     /** Sets the requested change; null withdraws the request. A change that was already proposed is not revoked. */
-    void want(Value.@Nullable Reconfigure change, List<Integer> unableNow) {
-        unable = unableNow;
+    void want(Value.@Nullable Reconfigure change, List<Integer> ineligibleNow) {
+        ineligible = ineligibleNow;
         if (change == null || !change.equals(wanted)) {
             wanted = change;
             proposedIn = 0;
@@ -88,17 +88,17 @@ final class Reconfiguration {
     /** Records that a node has responded to this leader. */
     void hear(int node) {
         if (wanted != null) {
-            responseTicks.set(members.seatOf(node), parameters.electionTicks(members.responseTicks()));
+            responseTicks.set(members.memberIndexOf(node), parameters.electionTicks(members.responseTicks()));
         }
     }
 
-    void forget(int seat) {
-        responseTicks.forget(seat);
+    void forget(int memberIndex) {
+        responseTicks.forget(memberIndex);
     }
 
     void onTick() {
-        for (int seat = 0; wanted != null && seat < members.seats(); seat++) {
-            responseTicks.set(seat, Math.max(0, responseTicks.of(seat) - 1));
+        for (int index = 0; wanted != null && index < members.indexCount(); index++) {
+            responseTicks.set(index, Math.max(0, responseTicks.of(index) - 1));
         }
     }
 
@@ -129,9 +129,9 @@ final class Reconfiguration {
      * Returns whether this leader still needs promises from more nodes. The leader needs them until a phase-1 quorum of
      * the newest configuration has promised. It also needs them while the requested change is waiting for a node.
      */
-    boolean lacksAnswers() {
-        long answered = proposer.answered();
-        return !members.latest().isPhase1Quorum(answered) || (wanted != null && awaited(wanted) != null);
+    boolean lacksPromises() {
+        long responded = proposer.responded();
+        return !members.latest().isPhase1Quorum(responded) || (wanted != null && awaited(wanted) != null);
     }
 
     /**
@@ -172,7 +172,7 @@ final class Reconfiguration {
         if (members.register().problem(change) != null) {
             want(null, List.of()); // This change or another change has taken effect.
         } else if (proposedIn == 0) {
-            proposer.invite(seats(change));
+            proposer.invite(maskOf(change));
             if (proposer.isRecovered() && proposer.openSlots() > 0 && awaited(change) == null) {
                 proposedIn = proposer.slotIn();
                 proposer.proposeFresh(change, effects);
@@ -181,12 +181,12 @@ final class Reconfiguration {
     }
 
     /** Returns the seats of the new configuration's voters. A node that has never been heard from has no seat. */
-    private long seats(Value.Reconfigure change) {
-        long seats = 0;
+    private long maskOf(Value.Reconfigure change) {
+        long mask = 0;
         for (Voter voter : change.members().voters()) {
-            seats |= members.bit(voter.node());
+            mask |= members.bit(voter.node());
         }
-        return seats;
+        return mask;
     }
 
     /**
@@ -199,24 +199,24 @@ final class Reconfiguration {
         Awaited silent = null;
         long ready = 0;
         for (Voter voter : change.members().voters()) {
-            int seat = members.seatOf(voter.node());
+            int index = members.memberIndexOf(voter.node());
             boolean isNew = !members.register().members().contains(voter.node());
-            boolean answers = seat >= 0
-                    && !unable.contains(voter.node())
-                    && (responseTicks.of(seat) > 0 || voter.node() == self)
-                    && (proposer.answered() & 1L << seat) != 0
+            boolean responds = index >= 0
+                    && !ineligible.contains(voter.node())
+                    && (responseTicks.of(index) > 0 || voter.node() == self)
+                    && (proposer.responded() & 1L << index) != 0
                     && (voter.storage() == 0 || members.storage(voter.node()) == voter.storage());
-            long behind = isNew && answers ? learner.chosenUpTo() - catchUp.knownOf(seat) : 0;
+            long behind = isNew && responds ? learner.chosenUpTo() - catchUp.knownOf(index) : 0;
             // A node that has no slot yet may be waiting for a large snapshot, even if it lacks only a few slots.
-            boolean lags = behind >= parameters.alpha() || (behind > 0 && catchUp.knownOf(seat) == 0);
-            if (isNew && (!answers || lags)) {
-                return new Awaited(voter.node(), answers ? behind : 0);
+            boolean lags = behind >= parameters.alpha() || (behind > 0 && catchUp.knownOf(index) == 0);
+            if (isNew && (!responds || lags)) {
+                return new Awaited(voter.node(), responds ? behind : 0);
             }
-            ready |= answers ? 1L << seat : 0;
-            silent = answers || silent != null ? silent : new Awaited(voter.node(), 0);
+            ready |= responds ? 1L << index : 0;
+            silent = responds || silent != null ? silent : new Awaited(voter.node(), 0);
         }
         VoterSet next = new VoterSet(
-                seats(change), change.members().quorums(), change.members().zones(members::bit));
+                maskOf(change), change.members().quorums(), change.members().zones(members::bit));
         return next.isPhase1Quorum(ready) && next.isPhase2Quorum(ready) ? null : silent;
     }
 
@@ -230,17 +230,17 @@ final class Reconfiguration {
     }
 
     State state() {
-        return new State(wanted, unable, proposedIn, settledIn, responseTicks.toList());
+        return new State(wanted, ineligible, proposedIn, settledIn, responseTicks.toList());
     }
 
     void restore(State state) {
         wanted = state.wanted();
-        unable = state.unable();
+        ineligible = state.ineligible();
         proposedIn = state.proposedIn();
         settledIn = state.settledIn();
         responseTicks.restore(state.responseTicks());
         if (wanted != null) {
-            proposer.invite(seats(wanted));
+            proposer.invite(maskOf(wanted));
         }
     }
 }

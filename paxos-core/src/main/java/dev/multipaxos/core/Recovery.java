@@ -42,25 +42,25 @@ final class Recovery {
     private long complete; // The seats whose response has no gap.
     private long top;
 
-    Recovery(int seats, long fromSlot) {
+    Recovery(int indexCount, long fromSlot) {
         this.fromSlot = fromSlot;
         this.covered = new SlotRanges[0];
         this.chosenUpTo = new long[0];
         this.unknown = new UnknownSlots[0];
         this.reportedSlots = new SlotRanges[0];
         this.top = fromSlot - 1;
-        ensureSeats(seats);
+        ensureCapacity(indexCount);
     }
 
-    private void ensureSeats(int seats) {
+    private void ensureCapacity(int indexCount) {
         int before = covered.length;
-        if (seats > before) {
-            covered = Arrays.copyOf(covered, seats);
-            chosenUpTo = Arrays.copyOf(chosenUpTo, seats);
-            unknown = Arrays.copyOf(unknown, seats);
-            reportedSlots = Arrays.copyOf(reportedSlots, seats);
-            for (int seat = before; seat < seats; seat++) {
-                forget(seat);
+        if (indexCount > before) {
+            covered = Arrays.copyOf(covered, indexCount);
+            chosenUpTo = Arrays.copyOf(chosenUpTo, indexCount);
+            unknown = Arrays.copyOf(unknown, indexCount);
+            reportedSlots = Arrays.copyOf(reportedSlots, indexCount);
+            for (int index = before; index < indexCount; index++) {
+                forget(index);
             }
         }
     }
@@ -69,25 +69,25 @@ final class Recovery {
      * Discards the responses from a seat. Entries that were already merged are kept, because each entry is a value that
      * was really proposed, no matter which node reported it.
      */
-    void forget(int seat) {
-        if (seat < covered.length) {
-            covered[seat] = SlotRanges.EMPTY;
-            chosenUpTo[seat] = 0;
-            unknown[seat] = UnknownSlots.NONE;
-            reportedSlots[seat] = SlotRanges.EMPTY;
-            complete &= ~(1L << seat);
+    void forget(int index) {
+        if (index < covered.length) {
+            covered[index] = SlotRanges.EMPTY;
+            chosenUpTo[index] = 0;
+            unknown[index] = UnknownSlots.NONE;
+            reportedSlots[index] = SlotRanges.EMPTY;
+            complete &= ~(1L << index);
         }
     }
 
     Recovery(State state) {
         this(state.covered().size(), state.fromSlot());
         for (int i = 0; i < covered.length; i++) {
-            int seat = i;
+            int index = i;
             covered[i] = state.covered().get(i);
             chosenUpTo[i] = state.chosenUpTo().get(i);
             unknown[i] = new UnknownSlots(state.unknown().get(i));
             reportedSlots[i] = covered[i];
-            unknown[i].ranges().forEach(lost -> addReported(seat, lost.first(), lost.last()));
+            unknown[i].ranges().forEach(lost -> addReported(index, lost.first(), lost.last()));
             noteComplete(i);
         }
         state.merged().forEach(entry -> merged.put(entry.slot(), entry));
@@ -113,27 +113,27 @@ final class Recovery {
      *
      * @return whether the chunk covered new slots
      */
-    boolean onPromise(int seat, Promise message) {
+    boolean onPromise(int index, Promise message) {
         if (message.fromSlot() != fromSlot) {
             return false;
         }
-        ensureSeats(seat + 1);
-        SlotRanges before = reportedSlots[seat];
+        ensureCapacity(index + 1);
+        SlotRanges before = reportedSlots[index];
         for (Entry entry : message.entries()) {
             merged.merge(entry.slot(), entry, Recovery::higher);
             top = Math.max(top, entry.slot());
         }
         for (Unknown lost : message.unknown()) {
-            unknown[seat] = unknown[seat].with(lost);
-            addReported(seat, lost.first(), lost.last());
+            unknown[index] = unknown[index].with(lost);
+            addReported(index, lost.first(), lost.last());
             top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.
         }
-        covered[seat] = covered[seat].with(message.coveredFrom(), message.coveredTo());
-        addReported(seat, message.coveredFrom(), message.coveredTo());
-        chosenUpTo[seat] = Math.max(chosenUpTo[seat], Math.max(message.chosenUpTo(), message.clearedUpTo()));
-        top = Math.max(top, chosenUpTo[seat]);
-        noteComplete(seat);
-        return !reportedSlots[seat].equals(before);
+        covered[index] = covered[index].with(message.coveredFrom(), message.coveredTo());
+        addReported(index, message.coveredFrom(), message.coveredTo());
+        chosenUpTo[index] = Math.max(chosenUpTo[index], Math.max(message.chosenUpTo(), message.clearedUpTo()));
+        top = Math.max(top, chosenUpTo[index]);
+        noteComplete(index);
+        return !reportedSlots[index].equals(before);
     }
 
     /**
@@ -156,29 +156,29 @@ final class Recovery {
     }
 
     /** Returns the first slot that is missing from a seat's incomplete response. */
-    long resumeAt(int seat) {
-        if (seat >= reportedSlots.length) {
+    long resumeAt(int index) {
+        if (index >= reportedSlots.length) {
             return fromSlot;
         }
-        long slot = reportedSlots[seat].lastFrom(firstOpen(seat)) + 1;
-        return slot == firstOpen(seat) ? fromSlot : slot;
+        long slot = reportedSlots[index].lastFrom(firstOpen(index)) + 1;
+        return slot == firstOpen(index) ? fromSlot : slot;
     }
 
     /**
      * Returns the first slot that a seat's response must cover. Slots in the seat's chosen prefix do not count as a
      * gap.
      */
-    private long firstOpen(int seat) {
-        return Math.max(fromSlot, chosenUpTo[seat] + 1);
+    private long firstOpen(int index) {
+        return Math.max(fromSlot, chosenUpTo[index] + 1);
     }
 
-    private void addReported(int seat, long first, long last) {
-        reportedSlots[seat] = reportedSlots[seat].with(first, last);
+    private void addReported(int index, long first, long last) {
+        reportedSlots[index] = reportedSlots[index].with(first, last);
     }
 
-    private void noteComplete(int seat) {
-        if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {
-            complete |= 1L << seat;
+    private void noteComplete(int index) {
+        if (reportedSlots[index].containsAll(firstOpen(index), Long.MAX_VALUE)) {
+            complete |= 1L << index;
         }
     }
 
@@ -223,8 +223,8 @@ final class Recovery {
         return voterSet.isPhase1Quorum(votes);
     }
 
-    private boolean knows(int seat, long slot) {
-        Ballot lost = unknown[seat].upTo(slot);
+    private boolean knows(int index, long slot) {
+        Ballot lost = unknown[index].upTo(slot);
         if (lost == null) {
             return true;
         }

@@ -39,11 +39,11 @@ public record Register(
     /**
      * Returns the membership state of an empty log.
      *
-     * @param founders the initial members
+     * @param initialMembers the initial members
      * @return the register
      */
-    public static Register founded(Configuration founders) {
-        return new Register(0, null, founders, withAll(SlotRanges.EMPTY, founders), List.of());
+    public static Register founded(Configuration initialMembers) {
+        return new Register(0, null, initialMembers, withAll(SlotRanges.EMPTY, initialMembers), List.of());
     }
 
     private static SlotRanges withAll(SlotRanges named, Configuration members) {

@@ -54,13 +54,13 @@ public final class Replica {
      * Creates a replica from its durable state, without a storage id.
      *
      * @param self this node's id
-     * @param founders the configuration that applies until the log changes it
+     * @param initialMembers the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
      *     executed the slots up to {@code restored.executed()}
      */
-    public Replica(int self, Configuration founders, Parameters parameters, Durable restored) {
-        this(self, 0, founders, parameters, restored);
+    public Replica(int self, Configuration initialMembers, Parameters parameters, Durable restored) {
+        this(self, 0, initialMembers, parameters, restored);
     }
 
     /**
@@ -68,22 +68,22 @@ public final class Replica {
      *
      * @param self this node's id
      * @param storage this node's storage id; 0 if storage ids are not used
-     * @param founders the configuration that applies until the log changes it
+     * @param initialMembers the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
      *     executed the slots up to {@code restored.executed()}
      */
-    public Replica(int self, long storage, Configuration founders, Parameters parameters, Durable restored) {
+    public Replica(int self, long storage, Configuration initialMembers, Parameters parameters, Durable restored) {
         this.self = self;
         // The log's ring buffer may have been larger before the restart.
         int capacity = (int) Math.max(parameters.ring(), restored.span());
         log = new ReplicatedLog(capacity, restored.base());
-        Register said = restored.register();
+        Register restoredRegister = restored.register();
         members = new Members(
                 self,
                 storage,
                 parameters,
-                said == null ? Register.founded(founders) : said,
+                restoredRegister == null ? Register.founded(initialMembers) : restoredRegister,
                 restored.executed(),
                 this::forget);
         learner = new Learner(log, members, restored);
@@ -119,28 +119,28 @@ public final class Replica {
      * Resets the state kept for a seat (a node's index in {@link Members}). This is needed when the seat is reassigned
      * to another node, or to the same node with a different storage id.
      */
-    private void forget(int seat) {
-        proposer.forget(seat);
-        election.forget(seat);
-        reads.forget(seat);
-        quorumReads.forget(seat);
-        lease.forget(seat);
-        catchUp.forget(seat);
-        compaction.forget(seat);
-        reconfiguration.forget(seat);
+    private void forget(int memberIndex) {
+        proposer.forget(memberIndex);
+        election.forget(memberIndex);
+        reads.forget(memberIndex);
+        quorumReads.forget(memberIndex);
+        lease.forget(memberIndex);
+        catchUp.forget(memberIndex);
+        compaction.forget(memberIndex);
+        reconfiguration.forget(memberIndex);
     }
 
     /**
      * Recreates a replica from a result of {@link #state}.
      *
      * @param self this node's id
-     * @param founders the configuration that applies until the log changes it
+     * @param initialMembers the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param state the captured state
      * @return a replica in an equal state
      */
-    public static Replica restore(int self, Configuration founders, Parameters parameters, ReplicaState state) {
-        return restore(self, 0, founders, parameters, state);
+    public static Replica restore(int self, Configuration initialMembers, Parameters parameters, ReplicaState state) {
+        return restore(self, 0, initialMembers, parameters, state);
     }
 
     /**
@@ -148,14 +148,14 @@ public final class Replica {
      *
      * @param self this node's id
      * @param storage this node's storage id; 0 if storage ids are not used
-     * @param founders the configuration that applies until the log changes it
+     * @param initialMembers the configuration that applies until the log changes it
      * @param parameters the protocol parameters
      * @param state the captured state
      * @return a replica in an equal state
      */
     public static Replica restore(
-            int self, long storage, Configuration founders, Parameters parameters, ReplicaState state) {
-        Replica replica = new Replica(self, storage, founders, parameters, state.durable());
+            int self, long storage, Configuration initialMembers, Parameters parameters, ReplicaState state) {
+        Replica replica = new Replica(self, storage, initialMembers, parameters, state.durable());
         Volatile memory = state.memory();
         if (memory.members() instanceof Members.State members) {
             replica.members.restore(members);
@@ -171,8 +171,8 @@ public final class Replica {
         if (memory.reconfiguration() instanceof Reconfiguration.State reconfiguration) {
             replica.reconfiguration.restore(reconfiguration);
         }
-        if (memory.handingOver() instanceof LeadershipTransfer.State handingOver) {
-            replica.leadershipTransfer.restore(handingOver);
+        if (memory.handingOver() instanceof LeadershipTransfer.State transferState) {
+            replica.leadershipTransfer.restore(transferState);
         }
         if (memory.quorumReads() instanceof QuorumReads.State quorumReads) {
             replica.quorumReads.restore(quorumReads);
@@ -186,7 +186,7 @@ public final class Replica {
         for (long slot = log.base() + 1; slot <= log.top(); slot++) {
             chosen = log.isChosen(slot) ? chosen.with(slot, slot) : chosen;
         }
-        Register said = members.register(Math.min(learner.executed(), log.base()));
+        Register baseRegister = members.register(Math.min(learner.executed(), log.base()));
         return new ReplicaState(
                 new Durable(
                         acceptor.promised(),
@@ -195,7 +195,7 @@ public final class Replica {
                         learner.recordedUpTo(),
                         log.durableEntries(),
                         log.unknown().ranges(),
-                        said.version() == 0 ? null : said),
+                        baseRegister.version() == 0 ? null : baseRegister),
                 new Volatile(
                         chosen,
                         learner.chosenUpTo(),
@@ -318,7 +318,7 @@ public final class Replica {
             if ((!defers && proposer.takeUnannouncedWatermark()) || round) {
                 campaign.sendHeartbeats(effects);
             }
-            campaign.handOver(effects);
+            campaign.transferLeadership(effects);
         }
     }
 
@@ -387,7 +387,7 @@ public final class Replica {
         @Override
         public void onPreVote(int from, PreVote message, Effects effects) {
             catchUp.note(from, message.chosenUpTo());
-            effects.send(from, election.answer(message, acceptor.promised(), learner.chosenUpTo(), lease.bars(from)));
+            effects.send(from, election.respond(message, acceptor.promised(), learner.chosenUpTo(), lease.bars(from)));
         }
 
         @Override
@@ -432,7 +432,7 @@ public final class Replica {
             }
             hear(from);
             if (proposer.onPromise(from, message, effects)) {
-                election.onAnswer();
+                election.onResponse();
             }
             campaign.leadIfElected(effects);
         }
@@ -477,14 +477,14 @@ public final class Replica {
             }
             // If the leader reports a newly chosen slot, it has just heard from a quorum. It then does not need a
             // response as confirmation that it is still the leader.
-            boolean news = message.chosenUpTo() > learner.chosenUpTo();
+            boolean isAhead = message.chosenUpTo() > learner.chosenUpTo();
             onLeader(from, message.ballot(), message.chosenUpTo(), effects);
             onWatermark(message.ballot(), message.chosenUpTo());
             learner.advance(effects);
             compaction.onCleared(message.clearedUpTo());
-            boolean told = news && learner.chosenUpTo() >= message.chosenUpTo();
+            boolean learned = isAhead && learner.chosenUpTo() >= message.chosenUpTo();
             boolean granted = message.leaseNanos() != 0 && lease.grant(message.ballot(), message.leaseNanos());
-            if (!told || message.readRound() != 0 || granted) {
+            if (!learned || message.readRound() != 0 || granted) {
                 effects.send(
                         from,
                         new HeartbeatAck(
@@ -853,8 +853,8 @@ public final class Replica {
      */
     public List<Integer> voters(long slot) {
         long counted = proposer.counted(slot);
-        return IntStream.range(0, members.seats())
-                .filter(seat -> (counted & 1L << seat) != 0)
+        return IntStream.range(0, members.indexCount())
+                .filter(memberIndex -> (counted & 1L << memberIndex) != 0)
                 .map(members::node)
                 .sorted()
                 .boxed()

@@ -6,15 +6,15 @@ import java.util.List;
  * The voters for a range of slots. Each voter is identified by its seat, which is its index in {@link Members}. Votes
  * from nodes outside this set do not count.
  *
- * @param seats one bit per voter
+ * @param mask one bit per voter
  * @param quorums the quorum sizes, in members or in zones
  * @param zones the seats of each zone; empty if quorums count individual members
  */
-record VoterSet(long seats, Quorums quorums, List<Long> zones) {
+record VoterSet(long mask, Quorums quorums, List<Long> zones) {
 
     /** Creates a voter set without zones. */
-    VoterSet(long seats, Quorums quorums) {
-        this(seats, quorums, List.of());
+    VoterSet(long mask, Quorums quorums) {
+        this(mask, quorums, List.of());
     }
 
     /** Counts the zones in which more than half of the members have voted ({@code docs/internals/membership.md} §6). */
@@ -35,7 +35,7 @@ record VoterSet(long seats, Quorums quorums, List<Long> zones) {
         if (!zones.isEmpty()) {
             return count(zones, votes) >= quorums.phase1();
         }
-        return Long.bitCount(votes & seats) >= quorums.phase1();
+        return Long.bitCount(votes & mask) >= quorums.phase1();
     }
 
     /** Returns whether the votes choose a value in one of these slots. */
@@ -43,6 +43,6 @@ record VoterSet(long seats, Quorums quorums, List<Long> zones) {
         if (!zones.isEmpty()) {
             return count(zones, votes) >= quorums.phase2();
         }
-        return Long.bitCount(votes & seats) >= quorums.phase2();
+        return Long.bitCount(votes & mask) >= quorums.phase2();
     }
 }

@@ -1,8 +1,8 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.HashSet;
 import java.util.List;
@@ -24,14 +24,14 @@ final class BackupLease implements AutoCloseable {
     /** How long {@link #close} waits for the members. A member that misses the request lets the lease expire. */
     private static final long END_MILLIS = 2_000;
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
 
     // The following fields are guarded by this.
     private final Set<String> members = new HashSet<>(); // The members that may hold something.
     private long id;
     private boolean holdsLogs;
 
-    BackupLease(MemberRequests requests) {
+    BackupLease(AdminClient requests) {
         this.requests = requests.forGroup(null); // A host has one lease for all of its groups.
     }
 
@@ -55,9 +55,9 @@ final class BackupLease implements AutoCloseable {
     }
 
     /** {@return a request for a member's log} The member releases the slots that it sends in response. */
-    synchronized Operate logRequest(String member, long slot, int maxBytes) {
+    synchronized AdminRequest logRequest(String member, long slot, int maxBytes) {
         Lease lease = members.contains(member) ? new Lease(id, holdsLogs) : Lease.NONE;
-        return new Operate(1, Task.LOG, 0, slot, 0, 0, 0, maxBytes, lease);
+        return new AdminRequest(1, Task.LOG, 0, slot, 0, 0, 0, maxBytes, lease);
     }
 
     private void renewLater(long renewed) {
@@ -76,12 +76,12 @@ final class BackupLease implements AutoCloseable {
     }
 
     private CompletableFuture<?> send(List<String> holders, Task task, long lease) {
-        Operate request = new Operate(1, task, 0, 0, 0, 0, 0, 0, new Lease(lease, false));
+        AdminRequest request = new AdminRequest(1, task, 0, 0, 0, 0, 0, 0, new Lease(lease, false));
         return CompletableFuture.allOf(
                 holders.stream().map(member -> send(member, request)).toArray(CompletableFuture<?>[]::new));
     }
 
-    private CompletableFuture<Operated> send(String member, Operate request) {
+    private CompletableFuture<AdminResponse> send(String member, AdminRequest request) {
         try {
             return requests.send(member, request);
         } catch (RuntimeException e) { // The application has closed the transport.

@@ -62,12 +62,12 @@ final class BackupScan {
     }
 
     /** A snapshot whose last chunk has not been read yet. */
-    private record Begun(long position, SnapshotPart.Header header) {}
+    private record PartialSnapshot(long position, SnapshotPart.Header header) {}
 
     private final long upToSlot;
     private final long upToMillis;
     private final Map<Integer, Found> groups = new TreeMap<>();
-    private final Map<Integer, Begun> begun = new HashMap<>();
+    private final Map<Integer, PartialSnapshot> partialSnapshots = new HashMap<>();
     private final Set<Integer> tooNew = new HashSet<>(); // Groups whose full backup is past the requested slot or time.
     private Map<Integer, Long> behind = Map.of();
     private SnapshotPart.@Nullable Header catalog;
@@ -153,9 +153,10 @@ final class BackupScan {
 
     private void onChunk(BackupEntry.Chunk chunk) throws IOException {
         if (chunk.isFirst()) {
-            begun.put(chunk.group(), new Begun(position, SnapshotCodec.readHeader(stream(chunk.content()))));
+            partialSnapshots.put(
+                    chunk.group(), new PartialSnapshot(position, SnapshotCodec.readHeader(stream(chunk.content()))));
         }
-        Begun snapshot = chunk.isLast() ? begun.remove(chunk.group()) : null;
+        PartialSnapshot snapshot = chunk.isLast() ? partialSnapshots.remove(chunk.group()) : null;
         Found group = open(chunk.group());
         if (snapshot == null || group == null || snapshot.header().slot() <= group.end.slot()) {
             return;

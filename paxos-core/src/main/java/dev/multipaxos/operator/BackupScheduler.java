@@ -11,20 +11,20 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the full backups for a directory into which {@link LogCopy} continuously copies the log. Periodic backups run
+ * Takes the full backups for a directory into which {@link ContinuousBackup} continuously copies the log. Periodic backups run
  * on a separate thread, so that the log is still copied during a backup. A backup can take a long time. If copying
  * paused meanwhile, the members could trim slots that have not been copied yet. An instance is owned by the thread of
- * the {@code LogCopy}.
+ * the {@code ContinuousBackup}.
  */
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;
 
-    /** Prepares a backup. Called on the thread of the {@code LogCopy}. */
+    /** Prepares a backup. Called on the thread of the {@code ContinuousBackup}. */
     interface Tasks {
         BackupWriter begin() throws IOException;
     }
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private final BackupLease lease;
     private final Tasks tasks;
     private final BackupDirectory directory;
@@ -36,11 +36,7 @@ final class BackupScheduler implements AutoCloseable {
     private @Nullable Thread thread; // The most recently started backup thread.
 
     BackupScheduler(
-            MemberRequests requests,
-            Tasks tasks,
-            BackupDirectory directory,
-            long everyMillis,
-            FollowListener listener) {
+            AdminClient requests, Tasks tasks, BackupDirectory directory, long everyMillis, FollowListener listener) {
         this.requests = requests;
         this.lease = new BackupLease(requests);
         lease.holdLogs();

@@ -191,8 +191,8 @@ final class BackupSource implements RestoreSource {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return header.founding();
+    public BootstrapConfig bootstrapConfig() {
+        return header.bootstrapConfig();
     }
 
     @Override

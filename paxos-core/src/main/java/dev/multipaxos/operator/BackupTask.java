@@ -48,7 +48,7 @@ final class BackupTask implements BackupWriter {
     public Taken write(OutputStream out, @Nullable FileChannel file, BackupLease lease) throws IOException {
         BackupCipher.Key key = BackupCipher.Key.current(options.keys());
         while (true) {
-            long begunMillis = System.currentTimeMillis();
+            long startMillis = System.currentTimeMillis();
             Barrier barrier = select();
             if (barrier.slot() == 0) {
                 throw new PaxosException.Unavailable(
@@ -57,7 +57,7 @@ final class BackupTask implements BackupWriter {
             Source source = new Source(
                     barrier.member().reachedAt(),
                     barrier.slot(),
-                    begunMillis,
+                    startMillis,
                     !barrier.failure().isEmpty());
             SnapshotCopy copy = new SnapshotCopy(probe, source, lease, options.progress());
             try {
@@ -91,7 +91,7 @@ final class BackupTask implements BackupWriter {
                     return barrier;
                 }
             }
-            Waits.pause(MemberRequests.RETRY_MILLIS);
+            Waits.pause(AdminClient.RETRY_MILLIS);
         } while (System.nanoTime() - deadline < 0);
         if (options.allowsStale()) {
             return barriers.stream()

@@ -26,7 +26,7 @@ interface BackupWriter {
     Taken write(OutputStream out, @Nullable FileChannel file, BackupLease lease) throws IOException;
 
     /** {@return the writer for the cluster or the group that the requests address} */
-    static BackupWriter of(MemberRequests requests, List<String> members, BackupOptions options) throws IOException {
+    static BackupWriter of(AdminClient requests, List<String> members, BackupOptions options) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
         return isOfHosts(probe, requests)
                 ? new HostBackupTask(probe, Objects.requireNonNullElse(requests.name(), ""), options, 1)
@@ -37,7 +37,7 @@ interface BackupWriter {
      * {@return whether the probe's cluster consists of hosts} Throws if the requests name a group but the cluster
      * consists of standalone nodes.
      */
-    static boolean isOfHosts(ClusterProbe probe, MemberRequests requests) throws IOException {
+    static boolean isOfHosts(ClusterProbe probe, AdminClient requests) throws IOException {
         probe.survey(id -> false, false);
         if (!probe.isCatalog() && requests.name() != null) {
             throw new PaxosException.InvalidConfiguration(

@@ -32,23 +32,24 @@ final class CatalogReplica implements RestoreSource.Visitor {
     private static final int ANY = Integer.MAX_VALUE;
 
     private final Catalog catalog = new Catalog();
-    private final Execution<CatalogCommand, CatalogCommand.Answer> execution;
+    private final Execution<CatalogCommand, CatalogCommand.CatalogResult> execution;
     private long slot;
 
-    CatalogReplica(BootstrapConfig founding) {
-        execution = offline(new CatalogMachine(catalog), CatalogMachine.COMMANDS, CatalogMachine.ANSWERS, founding);
+    CatalogReplica(BootstrapConfig bootstrapConfig) {
+        execution =
+                offline(new CatalogMachine(catalog), CatalogMachine.COMMANDS, CatalogMachine.RESULTS, bootstrapConfig);
     }
 
     /** {@return the execution of a state machine outside its cluster, which accepts any application version} */
     static <C, R> Execution<C, R> offline(
-            StateMachine<C, R> machine, Codec<C> commands, Codec<R> answers, BootstrapConfig founding) {
+            StateMachine<C, R> machine, Codec<C> commands, Codec<R> results, BootstrapConfig bootstrapConfig) {
         return new Execution<>(
                 machine,
                 commands,
-                answers,
+                results,
                 new Sessions(SessionRules.STANDARD),
                 new ClusterFeatureLevels(0, new FeatureLevels(FeatureLevels.KNOWN, ANY, ANY, ANY)),
-                new ChosenMembers(ProtocolNumbers.configuration(founding)));
+                new ChosenMembers(ProtocolNumbers.configuration(bootstrapConfig)));
     }
 
     /** Replaces the state with a snapshot. */

@@ -80,15 +80,15 @@ final class ClusterProbe {
 
     private record Arrival(Response response, boolean isRelayed) {}
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private final List<String> seeds;
     private volatile List<String> learned = List.of();
-    private volatile long cluster = MemberRequests.ANY_CLUSTER;
+    private volatile long cluster = AdminClient.ANY_CLUSTER;
     private final AtomicLong instance = new AtomicLong(InstanceId.UNKNOWN);
     private volatile boolean isCatalog;
     private volatile String expected = "the members that responded before";
 
-    ClusterProbe(MemberRequests requests, List<String> seeds) {
+    ClusterProbe(AdminClient requests, List<String> seeds) {
         this.requests = requests;
         this.seeds = seeds.stream().map(String::strip).toList();
     }
@@ -128,7 +128,7 @@ final class ClusterProbe {
     }
 
     /** {@return a request sender whose requests are accepted only by the members of this cluster} */
-    MemberRequests requests() {
+    AdminClient requests() {
         return requests.forCluster(cluster);
     }
 
@@ -188,13 +188,13 @@ final class ClusterProbe {
      * process starts on a busy machine, because the members close a connection whose handshake takes too long.
      */
     private ClusterSurvey run(Supplier<Round> rounds) throws IOException {
-        long begun = System.nanoTime();
-        long deadline = begun + requests.timeout().toNanos();
+        long startNanos = System.nanoTime();
+        long deadline = startNanos + requests.timeout().toNanos();
         try {
             return rounds.get().run(deadline);
         } catch (PaxosException.Unavailable e) {
             long now = System.nanoTime();
-            if (now - begun < SLOW_FAILURE_NANOS || deadline - now < SLOW_FAILURE_NANOS) {
+            if (now - startNanos < SLOW_FAILURE_NANOS || deadline - now < SLOW_FAILURE_NANOS) {
                 throw e;
             }
             return rounds.get().run(deadline);
@@ -205,7 +205,7 @@ final class ClusterProbe {
     private final class Round {
         private final IntPredicate awaited;
         private final boolean withStatus;
-        private final boolean wasPinned = cluster != MemberRequests.ANY_CLUSTER;
+        private final boolean wasPinned = cluster != AdminClient.ANY_CLUSTER;
         private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
         private final Set<String> contacted = new LinkedHashSet<>();
         private final Map<String, Response> responses = new LinkedHashMap<>();
@@ -235,7 +235,7 @@ final class ClusterProbe {
                 if (arrival == null) {
                     break;
                 }
-                if (isNews(arrival) && accept(arrival.response()) && graceEnd - System.nanoTime() > graceNanos()) {
+                if (counts(arrival) && accept(arrival.response()) && graceEnd - System.nanoTime() > graceNanos()) {
                     graceEnd = System.nanoTime() + graceNanos();
                 }
                 startRelays();
@@ -381,7 +381,7 @@ final class ClusterProbe {
         }
 
         /** {@return whether an arrival counts} The first success for an address does, or else its own failure. */
-        private boolean isNews(Arrival arrival) {
+        private boolean counts(Arrival arrival) {
             Response response = arrival.response();
             if (arrival.isRelayed() || response.isFromMember()) {
                 relaying.remove(response.address());
@@ -394,7 +394,7 @@ final class ClusterProbe {
                 return CompletableFuture.completedFuture(
                         new Response(address, null, null, PeerText.oneLine(redirect.reason()), redirect));
             }
-            Description description = MemberRequests.expect(address, response, Description.class);
+            Description description = AdminClient.expect(address, response, Description.class);
             if (!withStatus) {
                 return CompletableFuture.completedFuture(new Response(address, description, null, NOT_REQUESTED));
             }
@@ -424,7 +424,7 @@ final class ClusterProbe {
             }
             descriptions.add(description);
             isCatalog =
-                    BootstrapConfigCodec.decode(description.foundingRecord()).group() == BootstrapConfig.CATALOG;
+                    BootstrapConfigCodec.decode(description.bootstrapRecord()).group() == BootstrapConfig.CATALOG;
             contact(description.addresses().values());
             NodeStatus status = response.status();
             return description.leader() != 0
@@ -434,8 +434,8 @@ final class ClusterProbe {
         }
 
         private boolean isOfThisCluster(String address, Description description) {
-            long id = BootstrapConfigCodec.clusterId(description.foundingRecord());
-            if (cluster == MemberRequests.ANY_CLUSTER) {
+            long id = BootstrapConfigCodec.clusterId(description.bootstrapRecord());
+            if (cluster == AdminClient.ANY_CLUSTER) {
                 cluster = id;
                 expected = address;
             }

@@ -29,14 +29,14 @@ final class DirectoryCheckReporter {
     static <T> T run(Path place, FollowListener listener, Duration interval, Check<T> check) throws IOException {
         String event = "checking " + place;
         listener.event(event + "; the log is copied afterwards");
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         CountDownLatch done = new CountDownLatch(1);
         Thread reminder = new Thread(
                 () -> {
                     try {
                         while (!done.await(interval.toNanos(), TimeUnit.NANOSECONDS)) {
                             listener.event("still " + event + " after "
-                                    + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begunNanos) + " s");
+                                    + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s");
                         }
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();

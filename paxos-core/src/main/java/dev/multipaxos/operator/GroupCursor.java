@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class GroupCursor {
     static final long UNCONFIRMED = -1;
 
-    private static final long RETRY_NANOS = MemberRequests.RETRY_MILLIS * 1_000_000;
+    private static final long RETRY_NANOS = AdminClient.RETRY_MILLIS * 1_000_000;
 
     /**
      * How long to wait for a response before another replica is asked. This applies only to requests that normally get
      * a quick response. The time doubles with each failure.
      */
-    private static final long PATIENCE_NANOS = 6_000_000_000L;
+    private static final long TIMEOUT_NANOS = 6_000_000_000L;
 
     private final int id;
     private final String name;
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private List<Replica> replicas = List.of(); // The replicas that have a state machine.
     private int host; // The host that is tried first.
     private long slot;
@@ -49,7 +49,7 @@ final class GroupCursor {
      * Creates a cursor for a group that has been copied up to {@code slot}. That copy includes every command
      * acknowledged before {@code completeMillis}.
      */
-    GroupCursor(int id, String name, MemberRequests requests, long slot, long completeMillis) {
+    GroupCursor(int id, String name, AdminClient requests, long slot, long completeMillis) {
         this.id = id;
         this.name = name;
         this.requests = requests;
@@ -65,7 +65,7 @@ final class GroupCursor {
         return name;
     }
 
-    MemberRequests requests() {
+    AdminClient requests() {
         return requests;
     }
 
@@ -199,14 +199,14 @@ final class GroupCursor {
      * @param isBrief whether a healthy host responds to such a request within a few seconds
      * @return whether the request was given up, in which case the caller must discard it
      */
-    boolean abandons(String address, long begunNanos, boolean isBrief) {
+    boolean abandons(String address, long startNanos, boolean isBrief) {
         if (replicas.stream().noneMatch(replica -> replica.address().equals(address))) {
-            failed(address + ": the replica has stopped or moved", begunNanos);
+            failed(address + ": the replica has stopped or moved", startNanos);
             return true;
         } else if (isBrief
                 && replicas.size() > 1
-                && System.nanoTime() - begunNanos > PATIENCE_NANOS << Math.min(failures, 4)) {
-            failed(address + " does not respond", begunNanos);
+                && System.nanoTime() - startNanos > TIMEOUT_NANOS << Math.min(failures, 4)) {
+            failed(address + " does not respond", startNanos);
             return true;
         }
         return false;
@@ -239,16 +239,19 @@ final class GroupCursor {
      */
     @Nullable
     Replica source(long needed) {
-        List<Replica> able = replicas.stream()
+        List<Replica> eligible = replicas.stream()
                 .filter(replica -> replica.chosenUpTo() >= needed)
                 .toList();
-        if (able.isEmpty()) {
+        if (eligible.isEmpty()) {
             return null;
         }
-        Replica first = able.get(host == 0 ? id % able.size() : 0); // Spread the groups over the hosts.
+        Replica first = eligible.get(host == 0 ? id % eligible.size() : 0); // Spread the groups over the hosts.
         Replica next = host == 0
                 ? first
-                : able.stream().filter(one -> one.host() >= host).findFirst().orElse(first);
+                : eligible.stream()
+                        .filter(one -> one.host() >= host)
+                        .findFirst()
+                        .orElse(first);
         host = next.host();
         return next;
     }
@@ -275,8 +278,8 @@ final class GroupCursor {
     }
 
     /** Records that an attempt, which began at the given time, has failed. */
-    void failed(String why, long begunNanos) {
-        failingNanos = failures++ == 0 ? begunNanos : failingNanos;
+    void failed(String why, long startNanos) {
+        failingNanos = failures++ == 0 ? startNanos : failingNanos;
         problem = why;
         isHopeless = failures >= replicas.size()
                 && System.nanoTime() - failingNanos >= requests.timeout().toNanos();

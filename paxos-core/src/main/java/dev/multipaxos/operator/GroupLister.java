@@ -3,9 +3,9 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.GroupPage;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,18 +16,18 @@ import java.util.concurrent.CompletableFuture;
 final class GroupLister {
     private static final int PAGE_BYTES = 512 << 10;
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private final String host;
     private final List<GroupInfo> groups = new ArrayList<>();
     private boolean isFiltered;
 
-    private GroupLister(MemberRequests requests, String host) {
+    private GroupLister(AdminClient requests, String host) {
         this.requests = requests;
         this.host = host;
     }
 
     /** {@return the groups in the host's copy of the catalog, which may be outdated} */
-    static CompletableFuture<GroupListing> local(MemberRequests requests, String host) {
+    static CompletableFuture<GroupListing> local(AdminClient requests, String host) {
         return new GroupLister(requests, host).readAfter(0);
     }
 
@@ -71,9 +71,9 @@ final class GroupLister {
                 });
     }
 
-    private GroupPage decode(Operated response) {
+    private GroupPage decode(AdminResponse response) {
         try {
-            return GroupPage.decode(MemberRequests.requireOk(host, response).body());
+            return GroupPage.decode(AdminClient.requireOk(host, response).body());
         } catch (WireException e) {
             throw new PaxosException.Unavailable(host + ": its response cannot be read: " + e.getMessage());
         }

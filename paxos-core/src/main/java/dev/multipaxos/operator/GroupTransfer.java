@@ -6,8 +6,8 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.HostPositions.Replica;
 import dev.multipaxos.wire.catalog.BackupEntry;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.LogPart;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class GroupTransfer {
      */
     record Shared(BackupLease lease, Map<String, SnapshotWindow> windows) {}
 
-    private record Request(String address, long begunNanos, CompletableFuture<Operated> response) {}
+    private record Request(String address, long startNanos, CompletableFuture<AdminResponse> response) {}
 
     private final GroupCursor group;
     private final Sink sink;
@@ -98,7 +98,7 @@ final class GroupTransfer {
         }
         String address = from.address();
         if (!needsSnapshot) {
-            Operate log = shared.lease().logRequest(address, needed, logBytes);
+            AdminRequest log = shared.lease().logRequest(address, needed, logBytes);
             send(address, group.requests().send(address, log), nowNanos, onResponse);
             return;
         }
@@ -111,7 +111,7 @@ final class GroupTransfer {
         }
     }
 
-    private void send(String address, CompletableFuture<Operated> response, long nowNanos, Runnable onResponse) {
+    private void send(String address, CompletableFuture<AdminResponse> response, long nowNanos, Runnable onResponse) {
         request = new Request(address, nowNanos, response);
         CompletableFuture<?> unused = response.whenComplete((done, failure) -> onResponse.run());
     }
@@ -123,7 +123,7 @@ final class GroupTransfer {
             return;
         } else if (!sent.response().isDone()) {
             // A download has its own timeout, so that a brief outage does not discard what has been copied.
-            if (download == null && group.abandons(sent.address(), sent.begunNanos(), window == null)) {
+            if (download == null && group.abandons(sent.address(), sent.startNanos(), window == null)) {
                 abandon();
             }
             return;
@@ -142,7 +142,7 @@ final class GroupTransfer {
                 group.restart(String.valueOf(e.getMessage()));
             }
             abandon();
-            group.failed(String.valueOf(e.getMessage()), sent.begunNanos());
+            group.failed(String.valueOf(e.getMessage()), sent.startNanos());
         }
     }
 
@@ -156,7 +156,7 @@ final class GroupTransfer {
         request = null;
     }
 
-    private void onSnapshot(SnapshotWindow ofHost, String address, Operated id) {
+    private void onSnapshot(SnapshotWindow ofHost, String address, AdminResponse id) {
         if (ofHost.tryCopy(group.id(), id.bytes())) {
             download = new SnapshotDownload(group.requests(), shared.lease(), address, id);
         } else {
@@ -164,7 +164,7 @@ final class GroupTransfer {
         }
     }
 
-    private void onPart(SnapshotDownload from, CompletableFuture<Operated> response) throws IOException {
+    private void onPart(SnapshotDownload from, CompletableFuture<AdminResponse> response) throws IOException {
         boolean isFirst = from.offset() == 0;
         Bytes part = from.accept(response);
         if (part == null) {
@@ -180,7 +180,7 @@ final class GroupTransfer {
         }
     }
 
-    private void onLog(String address, Operated response, long upTo) throws IOException {
+    private void onLog(String address, AdminResponse response, long upTo) throws IOException {
         if (response.status() == Status.OUTSIDE_WINDOW) {
             needsSnapshot = ++trimmed >= group.replicaCount();
             group.tryNextHost();
@@ -188,7 +188,7 @@ final class GroupTransfer {
                 group.restart(TRIMMED);
             }
         } else if (response.status() != Status.OK) {
-            throw MemberRequests.refusal(address, response);
+            throw AdminClient.refusal(address, response);
         } else if (response.body().length() > 0) {
             append(address, response.body(), upTo);
         } else if (++empty % EMPTY_MAX == 0) {

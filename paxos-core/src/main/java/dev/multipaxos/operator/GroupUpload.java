@@ -11,9 +11,9 @@ import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.SeedPart;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.LogPart;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -54,12 +54,12 @@ final class GroupUpload implements HostSource.Destination {
     private long index;
     private long lastSlot;
 
-    GroupUpload(MemberRequests requests, List<String> hosts, HostSource source, Group group) {
+    GroupUpload(AdminClient requests, List<String> hosts, HostSource source, Group group) {
         this.probe = new ClusterProbe(requests, hosts);
         this.source = source;
         this.group = group;
         this.name = group.report().name();
-        long cluster = BootstrapConfigCodec.clusterId(source.founding());
+        long cluster = BootstrapConfigCodec.clusterId(source.bootstrapConfig());
         RestoredGroup report = group.report();
         String data = List.of(cluster, group.entry().id(), report.slot(), report.time(), group.host())
                 .toString();
@@ -119,12 +119,12 @@ final class GroupUpload implements HostSource.Destination {
     private void checkLimits() throws IOException {
         String address = probe.sources(host -> false).get(0).reachedAt();
         BootstrapConfig hosts =
-                BootstrapConfigCodec.decode(Waits.await(probe.identify(address)).foundingRecord());
+                BootstrapConfigCodec.decode(Waits.await(probe.identify(address)).bootstrapRecord());
         partBytes = Math.min(PART_BYTES_MAX, hosts.frameBytesMax() / 4);
-        if (hosts.valueBytesMax() < source.founding().valueBytesMax()) {
+        if (hosts.valueBytesMax() < source.bootstrapConfig().valueBytesMax()) {
             throw new PaxosException.NotExecuted("the hosts were bootstrapped with Limits.valueBytes "
                     + hosts.valueBytesMax() + ", but the old cluster allowed "
-                    + source.founding().valueBytesMax() + ". Restore the group into a new cluster");
+                    + source.bootstrapConfig().valueBytesMax() + ". Restore the group into a new cluster");
         }
     }
 
@@ -178,21 +178,21 @@ final class GroupUpload implements HostSource.Destination {
     private void send(@Nullable BackupEntry entry) throws IOException {
         Bytes part = new SeedPart(seed.digest(), upload, index++, entry).encode();
         long deadline = System.nanoTime() + probe.requests().timeout().toNanos();
-        Map<Integer, CompletableFuture<Operated>> responses = new TreeMap<>();
+        Map<Integer, CompletableFuture<AdminResponse>> responses = new TreeMap<>();
         targets.forEach((host, address) -> responses.put(host, send(address, part)));
-        for (Map.Entry<Integer, CompletableFuture<Operated>> sent : responses.entrySet()) {
+        for (Map.Entry<Integer, CompletableFuture<AdminResponse>> sent : responses.entrySet()) {
             int host = sent.getKey();
             String address = Objects.requireNonNull(targets.get(host));
             try {
-                Operated response = Waits.await(sent.getValue());
+                AdminResponse response = Waits.await(sent.getValue());
                 while (response.status() == Status.OVERLOADED && System.nanoTime() - deadline < 0) {
-                    Waits.pause(MemberRequests.RETRY_MILLIS);
+                    Waits.pause(AdminClient.RETRY_MILLIS);
                     response = Waits.await(send(address, part));
                 }
                 if (response.status() == Status.ALREADY_ACKNOWLEDGED) {
                     targets.remove(host);
                 } else if (response.status() != Status.OK) {
-                    throw MemberRequests.refusal(address, response);
+                    throw AdminClient.refusal(address, response);
                 }
             } catch (PaxosException.Unavailable e) {
                 targets.remove(host);
@@ -201,7 +201,7 @@ final class GroupUpload implements HostSource.Destination {
         }
     }
 
-    private CompletableFuture<Operated> send(String address, Bytes part) {
+    private CompletableFuture<AdminResponse> send(String address, Bytes part) {
         return probe.requests()
                 .sendToHost(address, request -> new HostRequest(request, HostTask.SEED, name, 0, id, part), 0);
     }

@@ -130,8 +130,8 @@ final class HostBackupSource implements HostSource {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return files.founding();
+    public BootstrapConfig bootstrapConfig() {
+        return files.bootstrapConfig();
     }
 
     @Override

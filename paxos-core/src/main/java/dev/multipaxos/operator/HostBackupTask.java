@@ -60,11 +60,11 @@ final class HostBackupTask implements BackupWriter {
     @Override
     public Taken write(OutputStream out, @Nullable FileChannel file, BackupLease lease) throws IOException {
         BackupCipher.Key key = BackupCipher.Key.current(options.keys());
-        long begunMillis = System.currentTimeMillis();
+        long startMillis = System.currentTimeMillis();
         String address = probe.sources(id -> false).get(0).reachedAt();
         Description cluster = Waits.await(probe.identify(address));
-        BootstrapConfig founding = BootstrapConfigCodec.decode(cluster.foundingRecord());
-        HostCopier copier = new HostCopier(probe, lease, founding, only, this::add);
+        BootstrapConfig bootstrapConfig = BootstrapConfigCodec.decode(cluster.bootstrapRecord());
+        HostCopier copier = new HostCopier(probe, lease, bootstrapConfig, only, this::add);
         Map<Integer, Long> stale = new TreeMap<>();
 
         confirm(copier, () -> List.of(copier.catalog()), stale);
@@ -81,11 +81,11 @@ final class HostBackupTask implements BackupWriter {
 
         BackupHeader header = new BackupHeader(
                 false,
-                founding,
+                bootstrapConfig,
                 cluster.node(),
                 batch,
-                begunMillis,
-                begunMillis,
+                startMillis,
+                startMillis,
                 cluster.contacts(),
                 !stale.isEmpty(),
                 probe.instanceId(),

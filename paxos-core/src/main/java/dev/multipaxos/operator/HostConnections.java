@@ -112,7 +112,7 @@ final class HostConnections {
         Connection(MemberRoute route) {
             this.route = route;
             this.address = route.address();
-            this.hello = route.hello(MemberRequests.ANY_CLUSTER, NO_GROUP);
+            this.hello = route.hello(AdminClient.ANY_CLUSTER, NO_GROUP);
         }
 
         /** Fails a request after a delay, unless its response may be queued after large ones on a slow link. */
@@ -243,7 +243,7 @@ final class HostConnections {
 
     /** {@return the id of the request that a message responds to; 0 for a notification} */
     private static long requestId(ClientMessage message) {
-        if (message instanceof ClientMessage.Operated response) {
+        if (message instanceof ClientMessage.AdminResponse response) {
             return response.id();
         } else if (message instanceof ClientMessage.Description response) {
             return response.id();

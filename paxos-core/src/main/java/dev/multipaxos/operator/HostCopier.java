@@ -3,7 +3,7 @@ package dev.multipaxos.operator;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.operator.HostPositions.Replica;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.BackupEntry;
@@ -48,7 +48,7 @@ final class HostCopier {
     }
 
     private final ClusterProbe probe;
-    private final BootstrapConfig founding;
+    private final BootstrapConfig bootstrapConfig;
     private final String only;
     private final Output out;
     private final HostPositions hosts;
@@ -76,15 +76,15 @@ final class HostCopier {
      * @param only the name of the only group to copy; empty for all groups
      * @throws PaxosException.Unavailable if no host responds
      */
-    HostCopier(ClusterProbe probe, BackupLease lease, BootstrapConfig founding, String only, Output out)
+    HostCopier(ClusterProbe probe, BackupLease lease, BootstrapConfig bootstrapConfig, String only, Output out)
             throws IOException {
         this.shared = new GroupTransfer.Shared(lease, new HashMap<>());
         this.probe = probe;
-        this.founding = founding;
+        this.bootstrapConfig = bootstrapConfig;
         this.only = only;
         this.out = out;
         this.hosts = new HostPositions(probe);
-        this.replica = new CatalogReplica(founding);
+        this.replica = new CatalogReplica(bootstrapConfig);
         // The catalog has windows of its own, so that it never waits for a large group.
         this.catalog = new GroupTransfer(
                 new GroupCursor(BootstrapConfig.CATALOG, "", probe.requests(), 0, 0),
@@ -113,8 +113,9 @@ final class HostCopier {
     private void add(GroupEntry entry, long slot, long completeMillis) {
         // Each group has its own cluster id, which the requests carry. If the group is removed and another is created
         // with the same name, the new group therefore rejects the requests.
-        BootstrapConfig config = GroupFounding.of(entry, founding, BootstrapConfigCodec.clusterId(founding));
-        MemberRequests requests =
+        BootstrapConfig config =
+                GroupBootstrap.of(entry, bootstrapConfig, BootstrapConfigCodec.clusterId(bootstrapConfig));
+        AdminClient requests =
                 probe.requests().forGroup(entry.name()).forCluster(BootstrapConfigCodec.clusterId(config));
         GroupCursor cursor = new GroupCursor(entry.id(), entry.name(), requests, slot, completeMillis);
         groups.put(entry.id(), new GroupTransfer(cursor, sink, shared, startsWithSnapshots));

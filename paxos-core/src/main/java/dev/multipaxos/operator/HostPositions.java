@@ -3,9 +3,9 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupPosition;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,23 +76,23 @@ final class HostPositions {
             }
         }
         collect();
-        Map<Integer, CompletableFuture<List<GroupPosition>>> asked = new HashMap<>();
+        Map<Integer, CompletableFuture<List<GroupPosition>>> polls = new HashMap<>();
         addresses.forEach((host, address) -> {
             if (!pending.containsKey(host)) {
                 // Check which cluster the host belongs to, unless its last poll succeeded. The handshake alone cannot
                 // distinguish this cluster from one that was bootstrapped later with the same configuration.
                 CompletableFuture<?> identified =
                         latest.containsKey(host) ? CompletableFuture.completedFuture(true) : probe.identify(address);
-                asked.put(host, identified.thenCompose(same -> pages(address, 0)));
+                polls.put(host, identified.thenCompose(same -> pages(address, 0)));
             }
         });
-        pending.putAll(asked);
-        awaitBriefly(asked.values());
+        pending.putAll(polls);
+        awaitBriefly(polls.values());
         collect();
         Map<Integer, List<Replica>> replicas = new HashMap<>();
         latest.forEach((host, positions) -> {
             // A response to an earlier poll gives a replica's position, but does not prove that it is still idle.
-            boolean isFresh = asked.containsKey(host) && !pending.containsKey(host);
+            boolean isFresh = polls.containsKey(host) && !pending.containsKey(host);
             String address = Objects.requireNonNull(addresses.get(host));
             for (GroupPosition one : positions) {
                 replicas.computeIfAbsent(one.group(), id -> new ArrayList<>())
@@ -143,10 +143,10 @@ final class HostPositions {
         });
     }
 
-    private CompletableFuture<Operated> send(String address, HostTask task, int number) {
+    private CompletableFuture<AdminResponse> send(String address, HostTask task, int number) {
         return probe.requests()
                 .sendToHost(address, id -> new HostRequest(id, task, "", 0, number), 0)
-                .thenApply(response -> MemberRequests.requireOk(address, response));
+                .thenApply(response -> AdminClient.requireOk(address, response));
     }
 
     List<Integer> ids() {

@@ -4,7 +4,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.operator.HostSource.Group;
 import dev.multipaxos.operator.RestoredGroup.State;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.OfflineJournal;
 import dev.multipaxos.runtime.journal.HistoryWriter;
 import dev.multipaxos.spi.DurableStorage;
@@ -67,7 +67,7 @@ final class HostRestore implements RestorePlan {
     }
 
     /** Restores one group into a running cluster. The plan must contain exactly one group. */
-    void upload(MemberRequests requests, List<String> hosts) throws IOException {
+    void upload(AdminClient requests, List<String> hosts) throws IOException {
         if (restored().size() != 1) {
             throw new IOException("nothing was restored: a running cluster receives one group at a time, but there are "
                     + restored().size() + ". Select one (--group)");
@@ -80,8 +80,8 @@ final class HostRestore implements RestorePlan {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return source.founding();
+    public BootstrapConfig bootstrapConfig() {
+        return source.bootstrapConfig();
     }
 
     @Override
@@ -126,8 +126,9 @@ final class HostRestore implements RestorePlan {
 
     @Override
     public Membership oldMembership() {
-        Membership hosts =
-                new RestoredMembership(source.founding(), source.catalog().register()).membership();
+        Membership hosts = new RestoredMembership(
+                        source.bootstrapConfig(), source.catalog().register())
+                .membership();
         Map<Integer, String> zones = source.hosts().stream().collect(Collectors.toMap(HostEntry::id, HostEntry::zone));
         List<Member> zoned = hosts.members().stream()
                 .map(host -> new Member(host.id(), "", zones.getOrDefault(host.id(), "")))
@@ -159,9 +160,9 @@ final class HostRestore implements RestorePlan {
                 journal.catalog(),
                 new BootstrapConfig.Origin(
                         target.id(fingerprint(restored, catalog, target)),
-                        BootstrapConfigCodec.clusterId(source.founding()),
+                        BootstrapConfigCodec.clusterId(source.bootstrapConfig()),
                         source.catalog().slot(),
-                        source.founding().members().get(0).node(),
+                        source.bootstrapConfig().members().get(0).node(),
                         source.isRescued()));
         writeGroups(target, record, catalog, journal);
         catalog.write(journal.catalog(), record);
@@ -195,7 +196,7 @@ final class HostRestore implements RestorePlan {
             GroupEntry entry = catalog.entryOf(group);
             if (entry.on(target.node()) != null && group.report().slot() > 0) {
                 DurableStorage part = journal.part(entry.id());
-                HistoryWriter writer = new HistoryWriter(part, GroupFounding.of(entry, record, cluster), syncer);
+                HistoryWriter writer = new HistoryWriter(part, GroupBootstrap.of(entry, record, cluster), syncer);
                 replicas.put(
                         group.entry().id(), new RestoredReplica(part, writer, group.report(), target.keepsSessions()));
             }

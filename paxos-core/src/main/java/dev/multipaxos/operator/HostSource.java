@@ -43,7 +43,7 @@ interface HostSource extends Closeable {
     }
 
     /** {@return the bootstrap configuration of the old cluster's catalog} */
-    BootstrapConfig founding();
+    BootstrapConfig bootstrapConfig();
 
     /** {@return the catalog's slot, log time, feature levels and membership} */
     SnapshotPart.Header catalog();

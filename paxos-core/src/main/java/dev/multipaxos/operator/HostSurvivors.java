@@ -65,9 +65,9 @@ final class HostSurvivors implements HostSource {
     private void open(DurableStorage storage) throws IOException {
         OfflineJournal journal = OfflineJournal.forReading(storage);
         SurvivorSource source = SurvivorSource.open(journal.catalog(), SurvivorSource.NO_STORES);
-        Host host = new Host(journal, source, new CatalogReplica(source.founding()));
+        Host host = new Host(journal, source, new CatalogReplica(source.bootstrapConfig()));
         hosts.add(host);
-        if (source.founding().group() != BootstrapConfig.CATALOG) {
+        if (source.bootstrapConfig().group() != BootstrapConfig.CATALOG) {
             throw new IOException(storage + " belongs to a PaxosNode, but the other directories belong to hosts");
         }
         if (source.snapshotSlot() > 0) {
@@ -178,8 +178,8 @@ final class HostSurvivors implements HostSource {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return best.source().founding();
+    public BootstrapConfig bootstrapConfig() {
+        return best.source().bootstrapConfig();
     }
 
     @Override

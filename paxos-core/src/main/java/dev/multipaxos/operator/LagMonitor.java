@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures how far a {@link LogCopy} lags, and reports stalls. If a member sends no slots, either the cluster is idle
+ * Measures how far a {@link ContinuousBackup} lags, and reports stalls. If a member sends no slots, either the cluster is idle
  * or the member is stuck. The copy is therefore considered up to date only when it reaches a slot that a quorum has
  * confirmed as the end of the log. An instance is owned by the thread of the copy.
  */

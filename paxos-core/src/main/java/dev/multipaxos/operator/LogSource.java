@@ -2,7 +2,7 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the member from which a {@link LogCopy} reads. Another member is selected when the current member fails,
+ * Selects the member from which a {@link ContinuousBackup} reads. Another member is selected when the current member fails,
  * stops advancing, or cannot keep up with the cluster. An instance is owned by the thread of the copy.
  */
 final class LogSource {
@@ -79,12 +79,12 @@ final class LogSource {
     }
 
     /** {@return the member's response to a request for the log, starting at this slot} */
-    Operated read(long slot) throws IOException {
+    AdminResponse read(long slot) throws IOException {
         return read(address(), slot);
     }
 
-    private Operated read(String from, long slot) throws IOException {
-        Operated response = Waits.await(probe.requests().send(from, lease.logRequest(from, slot, PART_BYTES)));
+    private AdminResponse read(String from, long slot) throws IOException {
+        AdminResponse response = Waits.await(probe.requests().send(from, lease.logRequest(from, slot, PART_BYTES)));
         if (response.body().length() > 0) {
             Waits.await(probe.identify(from));
         }
@@ -133,7 +133,7 @@ final class LogSource {
     boolean findHolder(long slot) throws IOException {
         for (Entry other : probe.sources(id -> true)) {
             try {
-                Operated response = read(other.reachedAt(), slot);
+                AdminResponse response = read(other.reachedAt(), slot);
                 if (response.status() == Status.OK && response.body().length() > 0) {
                     lag.failed("only other members still have slot " + slot);
                     select(other);

@@ -33,8 +33,8 @@ final class NodeRestore implements RestorePlan {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return source.founding();
+    public BootstrapConfig bootstrapConfig() {
+        return source.bootstrapConfig();
     }
 
     @Override
@@ -65,7 +65,7 @@ final class NodeRestore implements RestorePlan {
                 register = SnapshotCodec.readHeader(in).register();
             }
         }
-        RestoredMembership membership = new RestoredMembership(source.founding(), register);
+        RestoredMembership membership = new RestoredMembership(source.bootstrapConfig(), register);
         source.logUpTo(end.slot(), membership);
         return membership.membership();
     }

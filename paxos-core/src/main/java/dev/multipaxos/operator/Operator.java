@@ -11,11 +11,11 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Description;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.io.IOException;
@@ -52,13 +52,13 @@ public final class Operator implements AutoCloseable {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
     private static final Duration TIMEOUT_MAX = Duration.ofDays(365);
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
 
-    private Operator(MemberRequests requests) {
+    private Operator(AdminClient requests) {
         this.requests = requests;
     }
 
-    MemberRequests requests() {
+    AdminClient requests() {
         return requests;
     }
 
@@ -86,13 +86,13 @@ public final class Operator implements AutoCloseable {
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {
         transport.start("127.0.0.1:0", limits.frameBytes(), new RejectAllReceiver());
-        return new Operator(new MemberRequests(
+        return new Operator(new AdminClient(
                 transport,
                 new HostConnections(transport),
                 new MemberRoutes(),
                 group,
                 null,
-                MemberRequests.ANY_CLUSTER,
+                AdminClient.ANY_CLUSTER,
                 TIMEOUT,
                 SNAPSHOT_TIMEOUT));
     }
@@ -224,7 +224,7 @@ public final class Operator implements AutoCloseable {
         }
         int seconds = (int) period.plusNanos(999_999_999).toSeconds();
         return requests.sendToHost(host, id -> new HostRequest(id, HostTask.DRAIN, "", 0, seconds), 0)
-                .thenAccept(response -> MemberRequests.requireOk(host, response));
+                .thenAccept(response -> AdminClient.requireOk(host, response));
     }
 
     /**
@@ -287,7 +287,7 @@ public final class Operator implements AutoCloseable {
      *     transferred
      */
     public CompletableFuture<Integer> transferLeadership(String member, int node) {
-        return requests.require(member, new Operate(Task.HAND_OVER, node, 0))
+        return requests.require(member, new AdminRequest(Task.TRANSFER_LEADERSHIP, node, 0))
                 .thenCompose(response -> requests.pin(member, (int) response.slot()));
     }
 
@@ -314,8 +314,8 @@ public final class Operator implements AutoCloseable {
         StringBuilder failures = new StringBuilder(ClusterProbe.failures(survey));
         for (ClusterSurvey.Entry member : survey.responding()) {
             try {
-                Operated response =
-                        Waits.await(probe.requests().send(member.reachedAt(), new Operate(Task.HAND_OVER, node, 0)));
+                AdminResponse response = Waits.await(
+                        probe.requests().send(member.reachedAt(), new AdminRequest(Task.TRANSFER_LEADERSHIP, node, 0)));
                 if (response.status() == Status.OK) {
                     int leader = (int) response.slot();
                     String address = survey.responding().stream()
@@ -325,9 +325,9 @@ public final class Operator implements AutoCloseable {
                             .reachedAt();
                     return Waits.await(probe.requests().pin(address, leader));
                 } else if (response.status() != Status.OVERLOADED) {
-                    throw new PaxosException.NotExecuted(MemberRequests.reason(response));
+                    throw new PaxosException.NotExecuted(AdminClient.reason(response));
                 }
-                throw MemberRequests.refusal(member.reachedAt(), response);
+                throw AdminClient.refusal(member.reachedAt(), response);
             } catch (PaxosException.Unavailable e) {
                 failures.append("\n  ").append(e.getMessage());
             }
@@ -346,7 +346,7 @@ public final class Operator implements AutoCloseable {
     public CompletableFuture<Long> snapshot(String member) {
         return status(member)
                 .thenCompose(status -> requests.snapshot(member, status.log().executedSlot()))
-                .thenApply(Operated::slot);
+                .thenApply(AdminResponse::slot);
     }
 
     /**
@@ -377,10 +377,10 @@ public final class Operator implements AutoCloseable {
      */
     public long backUp(String member, OutputStream out) throws IOException {
         Description described = Waits.await(requests.forGroup(null).describe(member));
-        if (BootstrapConfigCodec.decode(described.foundingRecord()).group() == BootstrapConfig.CATALOG) {
+        if (BootstrapConfigCodec.decode(described.bootstrapRecord()).group() == BootstrapConfig.CATALOG) {
             return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // One host may lack some groups.
         }
-        long begunMillis = System.currentTimeMillis();
+        long startMillis = System.currentTimeMillis();
         long deadline = System.nanoTime() + requests.timeout().toNanos();
         while (true) {
             // This fails immediately if the member is down or rejects the request.
@@ -393,11 +393,11 @@ public final class Operator implements AutoCloseable {
                     throw new PaxosException.Unavailable(
                             "no quorum confirmed that the member has all acknowledged commands: " + e.getMessage());
                 }
-                Waits.pause(MemberRequests.RETRY_MILLIS);
+                Waits.pause(AdminClient.RETRY_MILLIS);
                 continue;
             }
             try (BackupLease lease = new BackupLease(requests)) {
-                SnapshotCopy.Source source = new SnapshotCopy.Source(member, slot, begunMillis, false);
+                SnapshotCopy.Source source = new SnapshotCopy.Source(member, slot, startMillis, false);
                 return new SnapshotCopy(new ClusterProbe(requests, List.of(member)), source, lease, report -> {})
                         .write(out, null)
                         .slot();
@@ -469,12 +469,13 @@ public final class Operator implements AutoCloseable {
      * @param directory the backup directory, which is created if necessary
      * @param members the addresses of some members, as {@code host:port}
      * @param backupEvery the interval between full backups
-     * @param news receives human-readable event messages, on any thread
+     * @param listener receives human-readable event messages, on any thread
      * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use
      */
-    public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> news)
+    public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> listener)
             throws IOException {
-        LogCopy.run(requests, members, directory, backupEvery, BackupOptions.defaults(), news::accept, true);
+        ContinuousBackup.run(
+                requests, members, directory, backupEvery, BackupOptions.defaults(), listener::accept, true);
     }
 
     /**
@@ -495,7 +496,7 @@ public final class Operator implements AutoCloseable {
     public void follow(
             Path directory, List<String> members, Duration backupEvery, BackupOptions options, FollowListener listener)
             throws IOException {
-        LogCopy.run(requests, members, directory, backupEvery, options, listener, false);
+        ContinuousBackup.run(requests, members, directory, backupEvery, options, listener, false);
     }
 
     /**

@@ -4,9 +4,9 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.util.Comparator;
@@ -97,11 +97,11 @@ public final class PlacementChanges {
         run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create));
     }
 
-    private Operated run(HostTask task, String group, int host, int number) throws IOException {
+    private AdminResponse run(HostTask task, String group, int host, int number) throws IOException {
         return run(task, group, host, number, Bytes.EMPTY);
     }
 
-    private Operated run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
+    private AdminResponse run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
         ClusterSurvey survey = probe.survey(id -> false, false);
         if (!probe.isCatalog()) {
             throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
@@ -114,7 +114,7 @@ public final class PlacementChanges {
             throw new PaxosException.NotExecuted("there is no host " + number + "; the hosts are " + ids);
         }
         String address = selectHost(survey, host);
-        Operated response;
+        AdminResponse response;
         try {
             response = send(address, task, group, host, number, body);
             for (long moves = 0; response.status() == Status.UNKNOWN; ) {
@@ -122,16 +122,16 @@ public final class PlacementChanges {
                     moves = response.bytes();
                     progress.accept(moves);
                 }
-                Waits.pause(MemberRequests.RETRY_MILLIS);
+                Waits.pause(AdminClient.RETRY_MILLIS);
                 response = send(address, HostTask.POLL, "", 0, (int) response.slot(), Bytes.EMPTY);
             }
         } catch (PaxosException.Unavailable e) {
             throw unknown(String.valueOf(e.getMessage()));
         }
         if (response.status() == Status.QUERY_FAILED) {
-            throw unknown(address + ": " + MemberRequests.reason(response));
+            throw unknown(address + ": " + AdminClient.reason(response));
         } else if (response.status() != Status.OK) {
-            throw new PaxosException.NotExecuted(MemberRequests.reason(response));
+            throw new PaxosException.NotExecuted(AdminClient.reason(response));
         }
         return response;
     }
@@ -141,7 +141,7 @@ public final class PlacementChanges {
                 "the outcome of the change is unknown, and the hosts may still complete it: " + why);
     }
 
-    private Operated send(String address, HostTask task, String group, int host, int number, Bytes body)
+    private AdminResponse send(String address, HostTask task, String group, int host, int number, Bytes body)
             throws IOException {
         return Waits.await(
                 probe.requests().sendToHost(address, id -> new HostRequest(id, task, group, host, number, body), 0));

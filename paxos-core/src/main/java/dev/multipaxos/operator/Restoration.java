@@ -5,7 +5,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
@@ -59,7 +59,7 @@ public final class Restoration implements AutoCloseable {
     private Restoration(RestorePlan plan, @Nullable Selector selector) {
         this.plan = plan;
         this.selector = selector;
-        this.alpha = plan.founding().alpha();
+        this.alpha = plan.bootstrapConfig().alpha();
     }
 
     /**
@@ -191,7 +191,7 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if the storage or the store cannot be read, or they lack required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor, SurvivingStores stores) throws IOException {
-        return SurvivorSource.foundingOf(survivor).group() == BootstrapConfig.CATALOG
+        return SurvivorSource.bootstrapConfigOf(survivor).group() == BootstrapConfig.CATALOG
                 ? ofSurvivingHosts(List.of(survivor), stores)
                 : new Restoration(new NodeRestore(SurvivorSource.open(survivor, stores), UNLIMITED, UNLIMITED), null);
     }
@@ -355,7 +355,7 @@ public final class Restoration implements AutoCloseable {
 
     /** {@return the id of the old cluster} */
     public long cluster() {
-        return BootstrapConfigCodec.clusterId(plan.founding());
+        return BootstrapConfigCodec.clusterId(plan.bootstrapConfig());
     }
 
     /**
@@ -399,7 +399,7 @@ public final class Restoration implements AutoCloseable {
         RestorePlan.Target target = new RestorePlan.Target(
                 node,
                 membership,
-                config(node, isOfHosts() ? GroupFounding.catalogMembers(membership) : membership, founding),
+                config(node, isOfHosts() ? GroupBootstrap.catalogMembers(membership) : membership, founding),
                 founding.strip(),
                 keepsSessions);
         Bytes stored = storage.foundingRecord();
@@ -461,7 +461,7 @@ public final class Restoration implements AutoCloseable {
     }
 
     private BootstrapConfig config(int node, Membership membership, String founding) {
-        BootstrapConfig old = plan.founding();
+        BootstrapConfig old = plan.bootstrapConfig();
         List<String> problems = new ArrayList<>(membership.problems());
         if (membership.members().stream().noneMatch(member -> member.id() == node)) {
             problems.add("node " + node + " is not among the members " + membership.members());

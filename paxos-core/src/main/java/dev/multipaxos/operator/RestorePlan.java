@@ -36,7 +36,7 @@ interface RestorePlan extends Closeable {
     }
 
     /** {@return the old cluster's bootstrap configuration} */
-    BootstrapConfig founding();
+    BootstrapConfig bootstrapConfig();
 
     long slot();
 

@@ -31,7 +31,7 @@ interface RestoreSource extends Closeable {
     }
 
     /** {@return the cluster's bootstrap configuration} */
-    BootstrapConfig founding();
+    BootstrapConfig bootstrapConfig();
 
     /** {@return the id of the member that the data comes from} */
     int node();
@@ -84,7 +84,7 @@ interface RestoreSource extends Closeable {
 
     /** {@return the id of the cluster} */
     default long cluster() {
-        return BootstrapConfigCodec.clusterId(founding());
+        return BootstrapConfigCodec.clusterId(bootstrapConfig());
     }
 
     /** {@return the content of the snapshot, which must exist} The caller closes the stream. */

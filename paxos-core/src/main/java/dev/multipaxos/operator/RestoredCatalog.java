@@ -49,8 +49,8 @@ final class RestoredCatalog {
             List<Integer> placed =
                     isSame && zones.keySet().containsAll(was.hosts()) ? was.hosts() : place(was.wanted());
             placed.forEach(host -> load.merge(host, 1, Integer::sum));
-            GroupEntry entry =
-                    GroupEntry.founded(++lastNumber, was.type(), group.report().name(), placed, was.replicas());
+            GroupEntry entry = GroupEntry.bootstrapped(
+                    ++lastNumber, was.type(), group.report().name(), placed, was.replicas());
             entries.put(
                     was.id(), isSame && placed.contains(was.preferred()) ? entry.preferring(was.preferred()) : entry);
         }

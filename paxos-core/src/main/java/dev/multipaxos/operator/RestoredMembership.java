@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the membership of the old cluster by applying the membership changes in the restored slots. */
 final class RestoredMembership implements RestoreSource.Visitor {
-    private final BootstrapConfig founding;
+    private final BootstrapConfig bootstrapConfig;
     private Register register;
 
     /** Starts from the membership state of a snapshot, or from the initial members if that state is null. */
-    RestoredMembership(BootstrapConfig founding, @Nullable Register snapshot) {
-        this.founding = founding;
+    RestoredMembership(BootstrapConfig bootstrapConfig, @Nullable Register snapshot) {
+        this.bootstrapConfig = bootstrapConfig;
         this.register = snapshot != null
                 ? snapshot
                 : Register.founded(new Configuration(
-                        new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
-                        founding.members().stream()
-                                .map(founder -> new Voter(founder.node(), 0, founder.zone()))
+                        new Quorums(bootstrapConfig.voters(), bootstrapConfig.phase1(), bootstrapConfig.phase2()),
+                        bootstrapConfig.members().stream()
+                                .map(member -> new Voter(member.node(), 0, member.zone()))
                                 .toList()));
     }
 
@@ -43,7 +43,8 @@ final class RestoredMembership implements RestoreSource.Visitor {
         Quorums quorums = configuration.quorums();
         // If the application specified the quorums explicitly, keep them even if they are majorities. Otherwise the
         // bootstrap configuration would change.
-        boolean wasNamed = register.version() == 0 && founding.quorumSystem().equals("flexible");
+        boolean wasNamed =
+                register.version() == 0 && bootstrapConfig.quorumSystem().equals("flexible");
         return wasNamed || !quorums.equals(Quorums.majority(quorums.voters()))
                 ? Membership.of(members).withQuorums(quorums.phase1(), quorums.phase2())
                 : Membership.of(members);

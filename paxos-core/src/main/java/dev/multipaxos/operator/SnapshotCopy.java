@@ -2,8 +2,8 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Description;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.SnapshotCodec;
 import java.io.ByteArrayInputStream;
@@ -35,14 +35,14 @@ final class SnapshotCopy {
      *
      * @param member the member's address
      * @param slot a slot that the member has executed and that the snapshot must include
-     * @param begunMillis the time at which the backup began
+     * @param startMillis the time at which the backup began
      * @param isStale false if a quorum has confirmed that the log up to {@code slot} includes every command
      *     acknowledged before the backup began
      */
-    record Source(String member, long slot, long begunMillis, boolean isStale) {}
+    record Source(String member, long slot, long startMillis, boolean isStale) {}
 
     private final ClusterProbe probe;
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private final Source source;
     private final String member;
     private final BackupLease lease;
@@ -65,17 +65,17 @@ final class SnapshotCopy {
 
     /** Writes the backup. {@return the header of the backup, without the encryption parameters} */
     BackupHeader write(OutputStream out, BackupCipher.@Nullable Key key) throws IOException {
-        Operated id = awaitSnapshot();
+        AdminResponse id = awaitSnapshot();
         SnapshotDownload download = new SnapshotDownload(requests, lease, member, id);
         Bytes first = download.read();
         Description cluster = Waits.await(probe.identify(member));
         BackupHeader header = new BackupHeader(
                 false,
-                BootstrapConfigCodec.decode(cluster.foundingRecord()),
+                BootstrapConfigCodec.decode(cluster.bootstrapRecord()),
                 cluster.node(),
                 id.slot(),
                 logTimeMillis(first),
-                source.begunMillis(),
+                source.startMillis(),
                 cluster.contacts(),
                 source.isStale(),
                 probe.instanceId(),
@@ -92,8 +92,8 @@ final class SnapshotCopy {
         return header;
     }
 
-    private Operated awaitSnapshot() throws IOException {
-        CompletableFuture<Operated> id = requests.snapshot(member, source.slot());
+    private AdminResponse awaitSnapshot() throws IOException {
+        CompletableFuture<AdminResponse> id = requests.snapshot(member, source.slot());
         while (!id.isDone()) {
             progress.accept(member + " is taking a snapshot");
             Waits.awaitAtMost(id, TimeUnit.MILLISECONDS.toNanos(REPORT_MILLIS));

@@ -3,8 +3,8 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.SnapshotCopy.CopyAborted;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.io.IOException;
@@ -26,20 +26,20 @@ final class SnapshotDownload {
 
     private static final long THROTTLED_MILLIS = 20;
 
-    private final MemberRequests requests;
+    private final AdminClient requests;
     private final BackupLease lease;
     private final String member;
-    private final Operated id;
+    private final AdminResponse id;
     private final CRC32C checksum = new CRC32C();
     private long offset;
     private int partBytes = FIRST_BYTES;
     private long delayMillis; // 0 unless the next request repeats the last one.
-    private long begunNanos; // When the current part was first requested.
+    private long startNanos; // When the current part was first requested.
     private long sentNanos;
     private long respondedNanos;
 
     /** Creates a download of the snapshot that a member has named in the response {@code id}. */
-    SnapshotDownload(MemberRequests requests, BackupLease lease, String member, Operated id) {
+    SnapshotDownload(AdminClient requests, BackupLease lease, String member, AdminResponse id) {
         this.requests = requests;
         this.lease = lease;
         this.member = member;
@@ -78,8 +78,8 @@ final class SnapshotDownload {
     }
 
     /** Requests the next part. */
-    CompletableFuture<Operated> request() {
-        Operate request = new Operate(
+    CompletableFuture<AdminResponse> request() {
+        AdminRequest request = new AdminRequest(
                 1,
                 Task.SNAPSHOT_PART,
                 0,
@@ -91,7 +91,7 @@ final class SnapshotDownload {
                 lease.forSnapshot(member));
         sentNanos = System.nanoTime();
         if (delayMillis == 0) {
-            begunNanos = sentNanos;
+            startNanos = sentNanos;
             respondedNanos = sentNanos;
             return requests.send(member, request);
         }
@@ -108,23 +108,23 @@ final class SnapshotDownload {
      * @throws CopyAborted if the member refuses, or has not responded within the timeout
      */
     @Nullable
-    Bytes accept(CompletableFuture<Operated> pending) throws IOException {
-        Operated response;
+    Bytes accept(CompletableFuture<AdminResponse> pending) throws IOException {
+        AdminResponse response;
         try {
             response = Waits.await(pending);
         } catch (PaxosException.Unavailable e) {
             if (System.nanoTime() - respondedNanos >= requests.timeout().toNanos()) {
                 throw aborted(Waits.reason(member, e));
             }
-            delayMillis = MemberRequests.RETRY_MILLIS;
+            delayMillis = AdminClient.RETRY_MILLIS;
             return null;
         }
         respondedNanos = System.nanoTime();
         if (response.status() == Status.OK) {
             return add(response.body());
         } else if (response.status() != Status.OVERLOADED
-                || respondedNanos - begunNanos > requests.snapshotTimeout().toNanos()) {
-            throw aborted(MemberRequests.reason(response));
+                || respondedNanos - startNanos > requests.snapshotTimeout().toNanos()) {
+            throw aborted(AdminClient.reason(response));
         }
         delayMillis = THROTTLED_MILLIS;
         return null;

@@ -42,7 +42,7 @@ final class SurvivorSource implements RestoreSource {
     private static final int READ_BYTES = 4 << 20;
 
     private final DurableStorage storage;
-    private final BootstrapConfig founding;
+    private final BootstrapConfig bootstrapConfig;
     private final int node;
     private final int group;
     private final SnapshotStore.@Nullable Id snapshot;
@@ -62,7 +62,7 @@ final class SurvivorSource implements RestoreSource {
      * @throws IOException if the storage cannot be read or lacks required data
      */
     static SurvivorSource open(DurableStorage storage, SurvivingStores stores) throws IOException {
-        BootstrapConfig founding = foundingOf(storage);
+        BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
         long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
                 .storageId();
@@ -70,7 +70,7 @@ final class SurvivorSource implements RestoreSource {
             RecordedStores recorded = new RecordedStores(storage);
             Replica replica =
                     new Replica(node, storageId, RecordedStores.NODE, "", 0, recorded.directory(RecordedStores.NODE));
-            return new SurvivorSource(storage, founding, founding.group(), recorded, replica, stores);
+            return new SurvivorSource(storage, bootstrapConfig, bootstrapConfig.group(), recorded, replica, stores);
         } catch (Throwable failure) {
             storage.close();
             throw failure;
@@ -88,11 +88,11 @@ final class SurvivorSource implements RestoreSource {
                 entry.name(),
                 number,
                 catalog.recorded.directory(entry.type()));
-        return new SurvivorSource(part, catalog.founding, number, catalog.recorded, replica, stores);
+        return new SurvivorSource(part, catalog.bootstrapConfig, number, catalog.recorded, replica, stores);
     }
 
     /** {@return the bootstrap configuration of a storage that is not open} */
-    static BootstrapConfig foundingOf(DurableStorage storage) throws IOException {
+    static BootstrapConfig bootstrapConfigOf(DurableStorage storage) throws IOException {
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() == 0) {
             throw new IOException(storage + " is empty");
@@ -106,14 +106,14 @@ final class SurvivorSource implements RestoreSource {
 
     private SurvivorSource(
             DurableStorage storage,
-            BootstrapConfig founding,
+            BootstrapConfig bootstrapConfig,
             int group,
             RecordedStores recorded,
             Replica replica,
             SurvivingStores stores)
             throws IOException {
         this.storage = storage;
-        this.founding = founding;
+        this.bootstrapConfig = bootstrapConfig;
         this.node = replica.node();
         this.group = group;
         this.storageId = replica.storageId();
@@ -169,7 +169,7 @@ final class SurvivorSource implements RestoreSource {
         long covered = snapshot == null ? 0 : snapshot.slot();
         String problem;
         try {
-            SurvivorStore found = SurvivorStore.find(stores, replica, founding, covered < needed ? needed : 0);
+            SurvivorStore found = SurvivorStore.find(stores, replica, bootstrapConfig, covered < needed ? needed : 0);
             if (found != null && found.slot() > covered) {
                 if (!found.isBound()) {
                     warnings.add("the store was written by an earlier version, which did not record its owner."
@@ -284,8 +284,8 @@ final class SurvivorSource implements RestoreSource {
     }
 
     @Override
-    public BootstrapConfig founding() {
-        return founding;
+    public BootstrapConfig bootstrapConfig() {
+        return bootstrapConfig;
     }
 
     @Override

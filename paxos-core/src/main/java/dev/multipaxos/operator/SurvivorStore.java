@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 record SurvivorStore(
         SurvivingStores stores,
         SurvivingStores.Replica replica,
-        BootstrapConfig founding,
+        BootstrapConfig bootstrapConfig,
         int candidate,
         long slot,
         long timeMillis,
@@ -58,7 +58,7 @@ record SurvivorStore(
      * @throws IOException if there are stores, but none is usable
      */
     static @Nullable SurvivorStore find(
-            SurvivingStores stores, SurvivingStores.Replica replica, BootstrapConfig founding, long trimmedUpTo)
+            SurvivingStores stores, SurvivingStores.Replica replica, BootstrapConfig bootstrapConfig, long trimmedUpTo)
             throws IOException {
         List<? extends DurableStateMachine<?, ?>> machines = stores.find(replica);
         List<String> problems = new ArrayList<>();
@@ -66,7 +66,7 @@ record SurvivorStore(
         for (int i = 0; i < machines.size(); i++) {
             int candidate = i;
             try {
-                SurvivorStore found = read(machines.get(i), founding, (execution, slot) -> {
+                SurvivorStore found = read(machines.get(i), bootstrapConfig, (execution, slot) -> {
                     StoreBinding binding = execution.identity().stored();
                     if (binding != null && binding.storageId() != replica.storageId()) {
                         throw new IOException("it belongs to another data directory");
@@ -75,7 +75,13 @@ record SurvivorStore(
                                 slot > 0 ? "it is an old copy, which ends at slot " + slot : "it is empty");
                     }
                     return new SurvivorStore(
-                            stores, replica, founding, candidate, slot, execution.logTimeMillis(), binding != null);
+                            stores,
+                            replica,
+                            bootstrapConfig,
+                            candidate,
+                            slot,
+                            execution.logTimeMillis(),
+                            binding != null);
                 });
                 stores.checked(replica, candidate, found.slot() > 0 ? "" : "it is empty");
                 if (found.slot() > 0) {
@@ -96,7 +102,7 @@ record SurvivorStore(
     /** {@return the part of the snapshot that precedes the state machine's data} */
     InputStream head() throws IOException {
         ByteArrayOutputStream head = new ByteArrayOutputStream();
-        capture(state -> state.writeLibraryState(head, founding, timeMillis));
+        capture(state -> state.writeLibraryState(head, bootstrapConfig, timeMillis));
         return new ByteArrayInputStream(head.toByteArray());
     }
 
@@ -124,7 +130,7 @@ record SurvivorStore(
         if (candidate >= machines.size()) {
             throw new IOException("a store of node " + replica.node() + " has disappeared during the recovery");
         }
-        read(machines.get(candidate), founding, (execution, now) -> {
+        read(machines.get(candidate), bootstrapConfig, (execution, now) -> {
             if (now != slot) {
                 throw new IOException("it has changed during the recovery. Stop the member that uses it");
             }
@@ -139,11 +145,11 @@ record SurvivorStore(
     }
 
     @SuppressWarnings("unchecked") // No command is decoded, so the types do not matter.
-    private static <T> T read(DurableStateMachine<?, ?> machine, BootstrapConfig founding, Reader<T> reader)
+    private static <T> T read(DurableStateMachine<?, ?> machine, BootstrapConfig bootstrapConfig, Reader<T> reader)
             throws IOException {
         try {
             Execution<?, ?> execution = CatalogReplica.offline(
-                    (StateMachine<Bytes, Bytes>) machine, Codec.bytes(), Codec.bytes(), founding);
+                    (StateMachine<Bytes, Bytes>) machine, Codec.bytes(), Codec.bytes(), bootstrapConfig);
             return reader.read(execution, execution.open());
         } catch (IOException | RuntimeException e) {
             String place = machine.storeDirectory() == null ? "" : " in " + machine.storeDirectory();

@@ -114,7 +114,7 @@ public final class ClientSession<C extends NumberedCall> {
      * @param nowNanos the time at which the command is sent
      * @return the command to send
      */
-    public Command ask(LongSupplier nonces, long nowNanos) {
+    public Command openCommand(LongSupplier nonces, long nowNanos) {
         if (nonce == 0) {
             nonce = nonces.getAsLong();
         }
@@ -150,12 +150,12 @@ public final class ClientSession<C extends NumberedCall> {
     /**
      * Handles the response to an {@code OPEN}.
      *
-     * @param asked the nonce of the {@code OPEN}
+     * @param requestNonce the nonce of the {@code OPEN}
      * @param opened the id of the new session
      * @return whether this is the first response to this client's request
      */
-    public boolean opened(long asked, long opened) {
-        if (id != 0 || asked != nonce) {
+    public boolean opened(long requestNonce, long opened) {
+        if (id != 0 || requestNonce != nonce) {
             return false;
         }
         nonce = 0;

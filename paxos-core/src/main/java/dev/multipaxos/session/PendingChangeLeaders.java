@@ -27,7 +27,7 @@ public final class PendingChangeLeaders {
     private static final long CONFIRM_NANOS = 5_000_000_000L;
 
     private final long change;
-    private final Set<Integer> asked = new TreeSet<>();
+    private final Set<Integer> leaders = new TreeSet<>();
     private boolean withdrawn;
     private boolean cancelled;
     private long cancelledNanos; // The time at which the cancellation was first seen.
@@ -42,18 +42,18 @@ public final class PendingChangeLeaders {
     }
 
     /** Records that the change was sent to a leader. */
-    public void ask(int node) {
-        asked.add(node);
+    public void onRequestSent(int node) {
+        leaders.add(node);
     }
 
     /** Records that a leader reported that it is not proposing the change and never will. */
     public void refused(int node) {
-        asked.remove(node);
+        leaders.remove(node);
     }
 
     /** {@return whether no leader is left that could propose the change} */
     public boolean areNone() {
-        return asked.isEmpty();
+        return leaders.isEmpty();
     }
 
     /**
@@ -76,7 +76,7 @@ public final class PendingChangeLeaders {
      * @param nowNanos the current time
      * @return whether the change is cancelled and either every leader has dropped it or the confirmation has timed out
      */
-    public boolean isOver(boolean cancelled, long nowNanos) {
+    public boolean isDone(boolean cancelled, long nowNanos) {
         if (cancelled && !this.cancelled) {
             this.cancelled = true;
             cancelledNanos = nowNanos;
@@ -119,7 +119,7 @@ public final class PendingChangeLeaders {
     /** {@return the leaders as the start of a sentence, such as "node 1 was"} */
     @Override
     public String toString() {
-        String nodes = asked.stream().map(String::valueOf).collect(Collectors.joining(", "));
-        return asked.size() == 1 ? "node " + nodes + " was" : "nodes " + nodes + " were";
+        String nodes = leaders.stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return leaders.size() == 1 ? "node " + nodes + " was" : "nodes " + nodes + " were";
     }
 }

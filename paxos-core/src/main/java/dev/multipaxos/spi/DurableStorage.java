@@ -144,12 +144,12 @@ public interface DurableStorage extends AutoCloseable {
      * object, the failed call must not affect the existing user.
      *
      * @param node the node that opens the storage
-     * @param foundingRecord the opaque bootstrap configuration, which is compared byte by byte
+     * @param bootstrapRecord the opaque bootstrap configuration, which is compared byte by byte
      * @return the identity of the storage
      * @throws StorageException if the storage belongs to another node or cluster, is in use, is corrupt, or has an
      *     unknown version; the message gives advice, and nothing has been modified
      */
-    Identity open(int node, Bytes foundingRecord) throws StorageException;
+    Identity open(int node, Bytes bootstrapRecord) throws StorageException;
 
     /**
      * Reads all records that may be durable, oldest first, and removes a torn tail (partly written records that a crash
@@ -166,11 +166,11 @@ public interface DurableStorage extends AutoCloseable {
      * remain. The method is called only if {@link #foundingRecord} is supported, and only after {@link #replay}. It is
      * never called after the node has voted with this storage.
      *
-     * @param foundingRecord the corrected bootstrap configuration
+     * @param bootstrapRecord the corrected bootstrap configuration
      * @throws StorageException if the configuration could not be made durable; a crash leaves either the old or the new
      *     configuration
      */
-    default void foundAnew(Bytes foundingRecord) throws StorageException {
+    default void foundAnew(Bytes bootstrapRecord) throws StorageException {
         throw new UnsupportedOperationException(
                 "a storage that implements foundingRecord must also implement foundAnew");
     }

@@ -272,11 +272,11 @@ public interface Transport extends AutoCloseable {
      * @param address {@code host:port}
      * @param hello a client's hello for the other side's {@link Receiver#onHello}; the hello that comes back is not
      *     validated
-     * @param question the request, which consists of a head and a body and must not exceed the maximum frame size
+     * @param request the request, which consists of a head and a body and must not exceed the maximum frame size
      * @param answer receives the outcome. It is not called if this method throws. This method throws if the address is
      *     invalid, the request is too large, or the transport is not running
      */
-    default void ask(String address, Bytes hello, Bytes question, Answer answer) {
+    default void ask(String address, Bytes hello, Bytes request, Answer answer) {
         answer.failed("cannot send a request to " + address + ": " + getClass().getName()
                 + " does not support requests to an address with an unknown node id; it must override"
                 + " Transport.ask");

@@ -101,7 +101,7 @@ public final class RetryGuard {
             } else if (fate != Fate.UNHARMED) {
                 onCrashed(voters);
             }
-            onAnswered();
+            onResponse();
         }
         return failure == null ? Verdict.SEND : Verdict.FAIL;
     }
@@ -118,7 +118,7 @@ public final class RetryGuard {
     }
 
     /** Notes that the member has responded to the attempt, or has refused it. */
-    public synchronized void onAnswered() {
+    public synchronized void onResponse() {
         isHeld = false;
         isSlow = false;
     }
@@ -142,7 +142,7 @@ public final class RetryGuard {
                     + " member's log before you repeat the request";
         }
         crashes++;
-        onAnswered();
+        onResponse();
     }
 
     public synchronized boolean hasSeenCrash() {

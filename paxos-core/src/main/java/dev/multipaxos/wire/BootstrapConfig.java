@@ -27,7 +27,7 @@ public record BootstrapConfig(
         String quorumSystem,
         int phase1,
         int phase2,
-        List<Founder> members,
+        List<InitialMember> members,
         @Nullable Origin origin,
         String name) {
 
@@ -54,7 +54,7 @@ public record BootstrapConfig(
             String quorumSystem,
             int phase1,
             int phase2,
-            List<Founder> members,
+            List<InitialMember> members,
             @Nullable Origin origin) {
         this(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, "");
     }
@@ -68,7 +68,7 @@ public record BootstrapConfig(
             String quorumSystem,
             int phase1,
             int phase2,
-            List<Founder> members) {
+            List<InitialMember> members) {
         this(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, null);
     }
 
@@ -77,7 +77,7 @@ public record BootstrapConfig(
      * Otherwise one member could treat a slot as already chosen, while the other members choose a value for that slot
      * again.
      *
-     * @param founding a random id that is chosen for each bootstrap. If two clusters are restored from the same
+     * @param bootstrapId a random id that is chosen for each bootstrap. If two clusters are restored from the same
      *     history, this id distinguishes their data directories
      * @param cluster the source cluster
      * @param slot the last slot of the history
@@ -85,12 +85,12 @@ public record BootstrapConfig(
      * @param rescued whether the source cluster lost its majority. In that case, no quorum can tell which values were
      *     chosen last. The latest values that {@code node} accepted are therefore treated as chosen
      */
-    public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
+    public record Origin(long bootstrapId, long cluster, long slot, int node, boolean rescued) {
 
         /** {@return a human-readable description} */
         public String text() {
             return (rescued ? "rescued" : "restored") + " from cluster " + Long.toHexString(cluster) + " up to slot "
-                    + slot + ", as node " + node + " had it, in founding " + Long.toHexString(founding);
+                    + slot + ", as node " + node + " had it, in founding " + Long.toHexString(bootstrapId);
         }
     }
 
@@ -101,10 +101,10 @@ public record BootstrapConfig(
      * @param address {@code host:port}
      * @param zone its failure domain; empty if quorums count individual members
      */
-    public record Founder(int node, String address, String zone) {
+    public record InitialMember(int node, String address, String zone) {
 
         /** Creates an initial member without a zone. */
-        public Founder(int node, String address) {
+        public InitialMember(int node, String address) {
             this(node, address, "");
         }
     }
@@ -112,7 +112,7 @@ public record BootstrapConfig(
     /** {@return the number of voters that quorums are drawn from: zones if there are any, otherwise members} */
     public int voters() {
         return quorumSystem.equals(ZONES)
-                ? (int) members.stream().map(Founder::zone).distinct().count()
+                ? (int) members.stream().map(InitialMember::zone).distinct().count()
                 : members.size();
     }
 
@@ -123,9 +123,9 @@ public record BootstrapConfig(
     }
 
     /** {@return a copy with different initial members} */
-    public BootstrapConfig withMembers(List<Founder> founders) {
+    public BootstrapConfig withMembers(List<InitialMember> initialMembers) {
         return new BootstrapConfig(
-                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, founders, origin, name);
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, initialMembers, origin, name);
     }
 
     /** {@return a copy with a different origin} */

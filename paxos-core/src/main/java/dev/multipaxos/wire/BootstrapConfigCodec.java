@@ -6,7 +6,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
-import dev.multipaxos.wire.proto.HandshakeProto.Foundation;
+import dev.multipaxos.wire.proto.HandshakeProto.BootstrapRecord;
 import dev.multipaxos.wire.proto.HandshakeProto.Origin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -45,23 +45,23 @@ public final class BootstrapConfigCodec {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.writeInt32(Foundation.GROUP_FIELD_NUMBER, record.group());
-            out.writeInt32(Foundation.ALPHA_FIELD_NUMBER, record.alpha());
-            out.writeInt32(Foundation.VALUE_BYTES_MAX_FIELD_NUMBER, record.valueBytesMax());
-            out.writeInt32(Foundation.FRAME_BYTES_MAX_FIELD_NUMBER, record.frameBytesMax());
-            out.writeString(Foundation.QUORUM_SYSTEM_FIELD_NUMBER, record.quorumSystem());
-            out.writeInt32(Foundation.PHASE1_FIELD_NUMBER, record.phase1());
-            out.writeInt32(Foundation.PHASE2_FIELD_NUMBER, record.phase2());
-            for (BootstrapConfig.Founder member : record.members()) {
+            out.writeInt32(BootstrapRecord.GROUP_FIELD_NUMBER, record.group());
+            out.writeInt32(BootstrapRecord.ALPHA_FIELD_NUMBER, record.alpha());
+            out.writeInt32(BootstrapRecord.VALUE_BYTES_MAX_FIELD_NUMBER, record.valueBytesMax());
+            out.writeInt32(BootstrapRecord.FRAME_BYTES_MAX_FIELD_NUMBER, record.frameBytesMax());
+            out.writeString(BootstrapRecord.QUORUM_SYSTEM_FIELD_NUMBER, record.quorumSystem());
+            out.writeInt32(BootstrapRecord.PHASE1_FIELD_NUMBER, record.phase1());
+            out.writeInt32(BootstrapRecord.PHASE2_FIELD_NUMBER, record.phase2());
+            for (BootstrapConfig.InitialMember member : record.members()) {
                 Values.writeAddress(
-                        out, Foundation.MEMBERS_FIELD_NUMBER, member.node(), member.address(), member.zone());
+                        out, BootstrapRecord.MEMBERS_FIELD_NUMBER, member.node(), member.address(), member.zone());
             }
             BootstrapConfig.Origin origin = record.origin();
             if (origin != null) {
-                out.writeByteArray(Foundation.ORIGIN_FIELD_NUMBER, encode(origin));
+                out.writeByteArray(BootstrapRecord.ORIGIN_FIELD_NUMBER, encode(origin));
             }
             if (!record.name().isEmpty()) {
-                out.writeString(Foundation.NAME_FIELD_NUMBER, record.name());
+                out.writeString(BootstrapRecord.NAME_FIELD_NUMBER, record.name());
             }
             out.flush();
         } catch (IOException e) {
@@ -73,8 +73,8 @@ public final class BootstrapConfigCodec {
     private static byte[] encode(BootstrapConfig.Origin origin) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        if (origin.founding() != 0) {
-            out.writeFixed64(Origin.FOUNDING_FIELD_NUMBER, origin.founding());
+        if (origin.bootstrapId() != 0) {
+            out.writeFixed64(Origin.BOOTSTRAP_ID_FIELD_NUMBER, origin.bootstrapId());
         }
         if (origin.cluster() != 0) {
             out.writeFixed64(Origin.CLUSTER_FIELD_NUMBER, origin.cluster());
@@ -107,35 +107,35 @@ public final class BootstrapConfigCodec {
             String quorumSystem = "";
             int phase1 = 0;
             int phase2 = 0;
-            List<BootstrapConfig.Founder> members = new ArrayList<>();
+            List<BootstrapConfig.InitialMember> members = new ArrayList<>();
             BootstrapConfig.Origin origin = null;
             String name = "";
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 switch (tag) {
-                    case Foundation.GROUP_FIELD_NUMBER << 3 | VARINT -> group = in.readInt32();
-                    case Foundation.ALPHA_FIELD_NUMBER << 3 | VARINT -> alpha = in.readInt32();
-                    case Foundation.VALUE_BYTES_MAX_FIELD_NUMBER << 3 | VARINT -> valueBytesMax = in.readInt32();
-                    case Foundation.FRAME_BYTES_MAX_FIELD_NUMBER << 3 | VARINT -> frameBytesMax = in.readInt32();
-                    case Foundation.QUORUM_SYSTEM_FIELD_NUMBER << 3 | DELIMITED ->
+                    case BootstrapRecord.GROUP_FIELD_NUMBER << 3 | VARINT -> group = in.readInt32();
+                    case BootstrapRecord.ALPHA_FIELD_NUMBER << 3 | VARINT -> alpha = in.readInt32();
+                    case BootstrapRecord.VALUE_BYTES_MAX_FIELD_NUMBER << 3 | VARINT -> valueBytesMax = in.readInt32();
+                    case BootstrapRecord.FRAME_BYTES_MAX_FIELD_NUMBER << 3 | VARINT -> frameBytesMax = in.readInt32();
+                    case BootstrapRecord.QUORUM_SYSTEM_FIELD_NUMBER << 3 | DELIMITED ->
                         quorumSystem = in.readStringRequireUtf8();
-                    case Foundation.PHASE1_FIELD_NUMBER << 3 | VARINT -> phase1 = in.readInt32();
-                    case Foundation.PHASE2_FIELD_NUMBER << 3 | VARINT -> phase2 = in.readInt32();
-                    case Foundation.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> {
+                    case BootstrapRecord.PHASE1_FIELD_NUMBER << 3 | VARINT -> phase1 = in.readInt32();
+                    case BootstrapRecord.PHASE2_FIELD_NUMBER << 3 | VARINT -> phase2 = in.readInt32();
+                    case BootstrapRecord.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> {
                         members.add(Values.readAddress(in));
                         if (members.size() > Configuration.MEMBERS_MAX) {
                             throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " initial members");
                         }
                     }
-                    case Foundation.ORIGIN_FIELD_NUMBER << 3 | DELIMITED -> {
+                    case BootstrapRecord.ORIGIN_FIELD_NUMBER << 3 | DELIMITED -> {
                         Origin past = HeaderFields.readMessage(in, ORIGIN);
                         origin = new BootstrapConfig.Origin(
-                                past.getFounding(),
+                                past.getBootstrapId(),
                                 past.getCluster(),
                                 HeaderFields.notNegative("the last restored slot", past.getSlot()),
                                 HeaderFields.node("the source of the restored state", past.getNode()),
                                 past.getRescued());
                     }
-                    case Foundation.NAME_FIELD_NUMBER << 3 | DELIMITED -> name = in.readStringRequireUtf8();
+                    case BootstrapRecord.NAME_FIELD_NUMBER << 3 | DELIMITED -> name = in.readStringRequireUtf8();
                     default -> HeaderFields.skip(in, tag);
                 }
             }
@@ -189,7 +189,7 @@ public final class BootstrapConfigCodec {
         inQuorum("phase 2", record.phase2(), record);
         boolean zones = record.quorumSystem().equals(BootstrapConfig.ZONES);
         int before = 0;
-        for (BootstrapConfig.Founder member : record.members()) {
+        for (BootstrapConfig.InitialMember member : record.members()) {
             if (member.node() <= before) {
                 throw HeaderFields.bad("initial member " + member.node() + " after " + before
                         + "; ids must be positive, unique and ascending");

@@ -52,7 +52,7 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
      * {@return whether this contact supersedes the known contact} It does so if its boot count is higher. It also does
      * so if the boot count and the address are the same, and only this contact specifies the node's kind.
      */
-    public boolean isNewsAfter(Contact known) {
+    public boolean supersedes(Contact known) {
         return bootCount > known.bootCount
                 || (bootCount == known.bootCount
                         && known.kind == Kind.UNKNOWN

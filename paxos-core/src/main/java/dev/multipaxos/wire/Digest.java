@@ -15,13 +15,13 @@ public final class Digest {
 
     /**
      * Computes the digest of a result.
-     * @param answer the encoded result
+     * @param result the encoded result
      * @return a hash with a collision probability of 1 in 2⁶²; never 0 or {@link #NOTHING}
      */
-    public static long of(Bytes answer) {
+    public static long of(Bytes result) {
         try {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            sha.update(answer.array(), answer.offset(), answer.length());
+            sha.update(result.array(), result.offset(), result.length());
             return ByteBuffer.wrap(sha.digest()).getLong() | 2;
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JVM does not support SHA-256", e);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
  *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
  *     adds {@link dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads. Level 5 adds timers and
- *     session-end events for a state machine. Level 6 adds {@code ControlMessage.CopyDigest}. Level 7 adds the {@code
+ *     session-end events for a state machine. Level 6 adds {@code ControlMessage.ReplicaDigest}. Level 7 adds the {@code
  *     StoreBinding}, which is verified at startup. Level 8 adds {@code ControlMessage.ServiceRequest}. Level 9 adds the
  *     second format of the catalog (the list of all groups on a cluster of hosts), and operator requests that name a
  *     group. Level 10 executes the commands of a session in order. Level 11 adds format 2 of {@code paxos-ranges}.

@@ -89,21 +89,21 @@ public final class HeaderWriter {
     }
 
     /** Ends the most recently started field. */
-    public void end(int begun) {
-        int length = at - begun;
+    public void end(int start) {
+        int length = at - start;
         if (length < 0x80) {
-            bytes[begun - 1] = (byte) length;
+            bytes[start - 1] = (byte) length;
         } else {
-            endLong(begun, length);
+            endLong(start, length);
         }
     }
 
     /** Shifts a message to make space for a multi-byte length. */
-    private void endLong(int begun, int length) {
+    private void endLong(int start, int length) {
         int more = (Integer.SIZE - 1 - Integer.numberOfLeadingZeros(length)) / 7;
         ensureCapacity(more);
-        System.arraycopy(bytes, begun, bytes, begun + more, length);
-        at = begun - 1;
+        System.arraycopy(bytes, start, bytes, start + more, length);
+        at = start - 1;
         varint(length);
         at += length;
     }

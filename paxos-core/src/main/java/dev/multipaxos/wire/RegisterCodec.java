@@ -136,8 +136,8 @@ public final class RegisterCodec {
         return contacts;
     }
 
-    public static MembersProto.Wish toProto(ChangeRequest changeRequest) {
-        MembersProto.Wish.Builder proto = MembersProto.Wish.newBuilder()
+    public static MembersProto.ChangeRequest toProto(ChangeRequest changeRequest) {
+        MembersProto.ChangeRequest.Builder proto = MembersProto.ChangeRequest.newBuilder()
                 .setChange(changeRequest.change())
                 .setBase(changeRequest.base())
                 .addAllRemoved(changeRequest.removed())
@@ -157,7 +157,7 @@ public final class RegisterCodec {
                         .build();
     }
 
-    public static ChangeRequest changeRequest(MembersProto.Wish proto) throws WireException {
+    public static ChangeRequest changeRequest(MembersProto.ChangeRequest proto) throws WireException {
         for (List<Integer> named : List.of(proto.getRemovedList(), proto.getAddedList())) {
             if (named.size() > Configuration.MEMBERS_MAX) {
                 throw HeaderFields.bad(

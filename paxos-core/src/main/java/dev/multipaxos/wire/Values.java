@@ -35,10 +35,10 @@ public final class Values {
 
     public static void writeBallot(HeaderWriter out, int field, Ballot ballot) {
         if (ballot.round() != 0) {
-            int begun = out.begin(field);
+            int start = out.begin(field);
             out.int64(CommonProto.Ballot.ROUND_FIELD_NUMBER, ballot.round());
             out.int64(CommonProto.Ballot.NODE_FIELD_NUMBER, ballot.node());
-            out.end(begun);
+            out.end(start);
         }
     }
 
@@ -112,11 +112,11 @@ public final class Values {
     }
 
     public static void writeValue(HeaderWriter out, int field, Value value) {
-        int begun = out.begin(field);
+        int start = out.begin(field);
         out.int64(ValueHead.KIND_FIELD_NUMBER, kind(value));
         out.int64(ValueHead.BODY_BYTES_FIELD_NUMBER, body(value).length());
         out.int64(ValueHead.STAMP_MILLIS_FIELD_NUMBER, stampMillis(value));
-        out.end(begun);
+        out.end(start);
     }
 
     /**
@@ -194,7 +194,7 @@ public final class Values {
         }
     }
 
-    public static BootstrapConfig.Founder readAddress(CodedInputStream in) throws IOException {
+    public static BootstrapConfig.InitialMember readAddress(CodedInputStream in) throws IOException {
         int outer = HeaderFields.enterMessage(in);
         int node = 0;
         String address = "";
@@ -211,6 +211,6 @@ public final class Values {
         if (address.isEmpty()) {
             throw HeaderFields.bad("node " + node + " has no address");
         }
-        return new BootstrapConfig.Founder(HeaderFields.node("a member", node), address, zone);
+        return new BootstrapConfig.InitialMember(HeaderFields.node("a member", node), address, zone);
     }
 }

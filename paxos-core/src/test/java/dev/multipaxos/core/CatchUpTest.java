@@ -53,7 +53,7 @@ class CatchUpTest {
                 .allMatch(answer -> answer.more() && answer.values().size() == IN_A_CHUNK);
         assertThat(last.more()).isFalse();
         assertThat(last.values()).hasSizeBetween(1, IN_A_CHUNK);
-        assertThat(next - 1).isEqualTo(Math.min(VALUES, cluster.parameters.answerBytes() / CHUNK_BYTES * IN_A_CHUNK));
+        assertThat(next - 1).isEqualTo(Math.min(VALUES, cluster.parameters.responseBytes() / CHUNK_BYTES * IN_A_CHUNK));
     }
 
     @Test

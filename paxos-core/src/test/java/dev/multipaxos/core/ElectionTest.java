@@ -34,7 +34,7 @@ class ElectionTest {
 
     private boolean grants(int candidate, long candidateUpTo, long ownUpTo) {
         Message.PreVote request = new Message.PreVote(new Ballot(1, candidate), candidateUpTo);
-        return election.answer(request, Ballot.ZERO, ownUpTo, false).granted();
+        return election.respond(request, Ballot.ZERO, ownUpTo, false).granted();
     }
 
     @Test

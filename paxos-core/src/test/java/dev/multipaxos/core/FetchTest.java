@@ -14,21 +14,21 @@ class FetchTest {
         while (!fetch.isDue(7) && ticks < 1_000) {
             ticks++;
         }
-        fetch.ask(1, 7);
+        fetch.onRequestSent(1, 7);
         return ticks;
     }
 
     @Test
     void duplicate_responses_double_the_request_timeout_up_to_a_maximum_until_it_is_reset() {
         for (int duplicates = 0; duplicates < 300; duplicates++) {
-            fetch.ask(1, 7);
+            fetch.onRequestSent(1, 7);
             assertThat(ticksUntilRequest()).isEqualTo((int) Math.min(3 * Math.pow(2, duplicates), 40));
             fetch.onRepeated();
         }
 
         fetch.reset();
 
-        assertThat(fetch.isUnanswered()).isFalse();
+        assertThat(fetch.isUnavailable()).isFalse();
         assertThat(ticksUntilRequest()).isEqualTo(3);
     }
 }

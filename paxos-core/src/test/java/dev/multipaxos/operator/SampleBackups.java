@@ -3,7 +3,7 @@ package dev.multipaxos.operator;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.stored.BackupHeader;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     static final String SECRET = "card 4000-1234";
     static final BootstrapConfig FOUNDING =
-            new BootstrapConfig(1, 1024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new Founder(1, "db1:7001")));
+            new BootstrapConfig(1, 1024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new InitialMember(1, "db1:7001")));
 
     /** A single key, in which every byte has the same value. */
     record OneKey(String current, int filling, boolean requiresEncryption) implements BackupKeys {

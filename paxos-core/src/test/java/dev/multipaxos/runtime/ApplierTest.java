@@ -24,10 +24,10 @@ import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.SessionTable;
 import dev.multipaxos.runtime.session.Sessions;
@@ -117,7 +117,7 @@ class ApplierTest {
         }
         ReadCall<Integer> last = read();
         apply.read(0, last, () -> true);
-        apply.handOver();
+        apply.flush();
         CompletableFuture<Integer> found = last.future();
         assertThat(found.get()).isEqualTo(7);
         apply.finish();
@@ -138,7 +138,7 @@ class ApplierTest {
     }
 
     private List<LoopEvent<? super EventDispatcher>> work() {
-        apply.handOver();
+        apply.flush();
         apply.work(Integer.MAX_VALUE);
         mailbox.clearPoke();
         return List.copyOf(mailbox.drain());
@@ -237,7 +237,7 @@ class ApplierTest {
         for (int round = 1; round <= 300; round++) {
             SnapshotStore.Id id = storePeerSnapshot(10L * round, "elsewhere");
             apply.install(id);
-            apply.handOver();
+            apply.flush();
             Thread other = new Thread(() -> apply.work(1));
             other.start();
             boolean told = false;

@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
@@ -26,12 +27,11 @@ import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerLinks;
@@ -115,8 +115,8 @@ class FollowerReadsTest {
     @Test
     void a_follower_refuses_a_read_index_request_once_and_names_the_leader() {
         reads.onReadIndex(3, new ControlMessage.ReadIndex(77));
-        reads.ask(driver, () -> true, 0);
-        reads.ask(driver, () -> true, 0);
+        reads.requestReadIndex(driver, () -> true, 0);
+        reads.requestReadIndex(driver, () -> true, 0);
         assertThat(sent).containsExactly(frame(3, new ControlMessage.ReadIndexReply(77, false, 0, LEADER)));
     }
 
@@ -127,7 +127,7 @@ class FollowerReadsTest {
             ReadCall<Integer> call =
                     new ReadCall<>(requestBudget, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
             reads.add(call.terms().guarantee(), call);
-            reads.ask(driver, () -> true, 0);
+            reads.requestReadIndex(driver, () -> true, 0);
         }
         assertThat(sent)
                 .containsExactly(

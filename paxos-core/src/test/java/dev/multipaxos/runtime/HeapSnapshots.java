@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class HeapSnapshots implements SnapshotStore {
 
     public static final BootstrapConfig FOUNDING = new BootstrapConfig(
-            1, 1_024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new BootstrapConfig.Founder(1, "local:1")));
+            1, 1_024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new BootstrapConfig.InitialMember(1, "local:1")));
 
     private Bytes content = Bytes.EMPTY;
     private @Nullable Id newest;

@@ -23,6 +23,7 @@ import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
@@ -30,13 +31,12 @@ import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerLinks;
@@ -196,10 +196,10 @@ class LeasedReadsTest {
         for (Input input : inputs) {
             driver.handle(input);
         }
-        reads.ask(driver, () -> true, nanos);
+        reads.requestReadIndex(driver, () -> true, nanos);
         driver.endTurn();
         clock.heldUntil(driver.replica().leaseUntil());
-        apply.handOver();
+        apply.flush();
     }
 
     private CompletableFuture<Integer> read() {
@@ -258,7 +258,7 @@ class LeasedReadsTest {
                 .hasSize(1)
                 .first()
                 .isInstanceOfSatisfying(
-                        Applier.NotAnswered.class, back -> reads.add(Guarantee.LINEARIZABLE, back.read()));
+                        Applier.ReadDiscarded.class, back -> reads.add(Guarantee.LINEARIZABLE, back.read()));
         turn();
         assertThat(ports.sent).hasOnlyElementsOfType(Message.Heartbeat.class).isNotEmpty();
         confirm();
@@ -281,7 +281,7 @@ class LeasedReadsTest {
         nanos += 90;
         apply.work(10);
         assertThat(call.future()).isNotDone();
-        assertThat(mailbox.drain()).hasSize(1).hasOnlyElementsOfType(Applier.NotAnswered.class);
+        assertThat(mailbox.drain()).hasSize(1).hasOnlyElementsOfType(Applier.ReadDiscarded.class);
     }
 
     @Test
@@ -308,7 +308,7 @@ class LeasedReadsTest {
         turn();
         apply.work(10);
         assertThat(call.future()).isCompletedWithValue(7);
-        assertThat(reads.isAsking()).isFalse();
+        assertThat(reads.hasRequestInFlight()).isFalse();
         assertThat(mailbox.drain()).as("no read is returned to the event loop").isEmpty();
     }
 
@@ -330,10 +330,10 @@ class LeasedReadsTest {
         confirm();
         nanos += age / 2;
         assertThat(readWithin(age)).isCompletedWithValue(7);
-        assertThat(reads.isAsking()).isFalse();
+        assertThat(reads.hasRequestInFlight()).isFalse();
         nanos += age / 2;
         assertThat(readWithin(age)).isCompletedWithValue(7);
-        assertThat(reads.isAsking()).isTrue();
+        assertThat(reads.hasRequestInFlight()).isTrue();
         nanos++;
         assertThat(readWithin(age)).isNotDone();
     }
@@ -346,7 +346,7 @@ class LeasedReadsTest {
         assertThat(read).isDone();
         nanos += 90;
         turn();
-        assertThat(reads.isAsking()).isFalse();
+        assertThat(reads.hasRequestInFlight()).isFalse();
     }
 
     @Test

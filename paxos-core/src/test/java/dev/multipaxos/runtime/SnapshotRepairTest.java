@@ -19,8 +19,8 @@ import dev.multipaxos.runtime.journal.JournalHost;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
@@ -100,12 +100,12 @@ class SnapshotRepairTest {
     }
 
     private void work() {
-        apply.handOver();
+        apply.flush();
         apply.work(Integer.MAX_VALUE);
     }
 
     private boolean isTaken() {
-        snapshots.sweep();
+        snapshots.startIfDue();
         work();
         return job.hasWork();
     }

@@ -23,7 +23,7 @@ class ClientSessionTest {
     private final ClientSession<Call> session = new ClientSession<>(WINDOW);
 
     private void open(long id) {
-        Command asked = session.ask(nonces::incrementAndGet, 0);
+        Command asked = session.openCommand(nonces::incrementAndGet, 0);
         assertThat(session.opened(asked.session(), id)).isTrue();
     }
 
@@ -42,8 +42,8 @@ class ClientSessionTest {
 
     @Test
     void all_attempts_to_open_a_session_use_one_nonce_and_the_first_response_wins() {
-        Command first = session.ask(nonces::incrementAndGet, 0);
-        Command again = session.ask(nonces::incrementAndGet, 1);
+        Command first = session.openCommand(nonces::incrementAndGet, 0);
+        Command again = session.openCommand(nonces::incrementAndGet, 1);
 
         assertThat(again).isEqualTo(first);
         assertThat(session.opened(first.session() - 1, 7))
@@ -113,7 +113,7 @@ class ClientSessionTest {
 
     private ClientSession<Call> wide() {
         ClientSession<Call> wide = new ClientSession<>(256);
-        wide.opened(wide.ask(nonces::incrementAndGet, 0).session(), 7);
+        wide.opened(wide.openCommand(nonces::incrementAndGet, 0).session(), 7);
         return wide;
     }
 

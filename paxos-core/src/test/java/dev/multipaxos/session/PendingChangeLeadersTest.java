@@ -16,30 +16,30 @@ class PendingChangeLeadersTest {
      */
     @Test
     void a_cancellation_is_complete_once_every_asked_leader_has_confirmed_it() {
-        leaders.ask(1);
-        leaders.ask(2);
-        assertThat(leaders.isOver(false, 0)).isFalse();
-        assertThat(leaders.isOver(true, 0)).isFalse();
+        leaders.onRequestSent(1);
+        leaders.onRequestSent(2);
+        assertThat(leaders.isDone(false, 0)).isFalse();
+        assertThat(leaders.isDone(true, 0)).isFalse();
         leaders.refused(2);
-        assertThat(leaders.isOver(true, SECOND)).isFalse();
+        assertThat(leaders.isDone(true, SECOND)).isFalse();
         leaders.refused(1);
-        assertThat(leaders.isOver(true, SECOND)).isTrue();
+        assertThat(leaders.isDone(true, SECOND)).isTrue();
     }
 
     @Test
     void cancellation_waits_only_five_seconds_for_an_unresponsive_leader() {
-        leaders.ask(1);
-        assertThat(leaders.isOver(true, 100 * SECOND)).isFalse();
-        assertThat(leaders.isOver(true, 104 * SECOND)).isFalse();
-        assertThat(leaders.isOver(true, 105 * SECOND)).isTrue();
+        leaders.onRequestSent(1);
+        assertThat(leaders.isDone(true, 100 * SECOND)).isFalse();
+        assertThat(leaders.isDone(true, 104 * SECOND)).isFalse();
+        assertThat(leaders.isDone(true, 105 * SECOND)).isTrue();
         assertThat(leaders.areNone()).isFalse();
     }
 
     @Test
     void to_string_lists_the_leaders_as_the_start_of_a_sentence() {
-        leaders.ask(3);
+        leaders.onRequestSent(3);
         assertThat(leaders).hasToString("node 3 was");
-        leaders.ask(1);
+        leaders.onRequestSent(1);
         assertThat(leaders).hasToString("nodes 1, 3 were");
     }
 }

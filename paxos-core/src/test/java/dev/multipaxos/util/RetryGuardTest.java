@@ -47,7 +47,7 @@ class RetryGuardTest {
     void a_crash_after_the_response_does_not_count() {
         RetryGuard guard = new RetryGuard(() -> false);
         guard.onSent(wasBusy -> fate);
-        guard.onAnswered();
+        guard.onResponse();
         assertThat(guard.beforeSending(null, 3)).isEqualTo(Verdict.SEND);
     }
 }

@@ -62,7 +62,7 @@ class CatalogBytesTest {
 
     @Test
     void the_state_matches_its_golden_bytes_and_truncations_and_later_formats_are_refused() throws IOException {
-        GroupEntry group = GroupEntry.founded(5, "t", "a", List.of(1), 3)
+        GroupEntry group = GroupEntry.bootstrapped(5, "t", "a", List.of(1), 3)
                 .movingTo(List.of(1, 2), 6)
                 .wanting(2);
         CatalogCodec.State state = new CatalogCodec.State(6, List.of(WITNESS), List.of(group), true);

@@ -171,7 +171,7 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(snapshot("snapshot.Header", Samples::snapshotHeader, SnapshotCodec::readHeader));
         all.add(snapshot("snapshot.Configuration", Samples::snapshotConfiguration, SnapshotCodec::readConfiguration));
         all.add(snapshot("snapshot.Session", Samples::snapshotSession, SnapshotCodec::readSession));
-        all.add(snapshot("snapshot.Answer", Samples::snapshotAnswer, SnapshotCodec::readAnswer));
+        all.add(snapshot("snapshot.Answer", Samples::snapshotAnswer, SnapshotCodec::readResult));
         all.add(new Format("Commands", Samples::commandList, Format::encodeCommands, bytes -> {
             List<Command> commands = new ArrayList<>();
             Commands.forEach(bytes, commands::add);

@@ -184,8 +184,8 @@ class GoldenBytesTest {
         peer(all, "TakeOver", new Message.TakeOver(BALLOT));
         peer(all, "QuorumRead", new Message.QuorumRead(1L << 41));
         peer(all, "QuorumReadReply", new Message.QuorumReadReply(1L << 41, 40));
-        peer(all, "HandOver", new ControlMessage.HandOver(3));
-        peer(all, "HandOverRefused", new ControlMessage.HandOverRefused(3, "node 3 is no member"));
+        peer(all, "HandOver", new ControlMessage.TransferLeadership(3));
+        peer(all, "HandOverRefused", new ControlMessage.TransferLeadershipRefused(3, "node 3 is no member"));
         peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands()));
         peer(all, "ForwardRefused", new ControlMessage.ForwardRefused(11, true, 3));
         peer(all, "CommandRefused", new ControlMessage.CommandRefused(11, 77, 5, "it cannot be decoded"));
@@ -201,7 +201,7 @@ class GoldenBytesTest {
         peer(
                 all,
                 "CopyDigest",
-                new ControlMessage.CopyDigest(
+                new ControlMessage.ReplicaDigest(
                         43, 0x1122334455667788L, 5, 0x5566778899aabbccL, Bytes.utf8("markmark"), OptionalLong.of(7)));
         peer(all, "ServiceRequest", new ControlMessage.ServiceRequest(5, Bytes.utf8("begin")));
         for (ControlMessage.ServiceResponse.Status status : ControlMessage.ServiceResponse.Status.values()) {
@@ -288,9 +288,9 @@ class GoldenBytesTest {
                         1,
                         2,
                         List.of(
-                                new BootstrapConfig.Founder(1, "a.example:7001", "east"),
-                                new BootstrapConfig.Founder(2, "b.example:7001", "east"),
-                                new BootstrapConfig.Founder(3, "c.example:7001", "west"))));
+                                new BootstrapConfig.InitialMember(1, "a.example:7001", "east"),
+                                new BootstrapConfig.InitialMember(2, "b.example:7001", "east"),
+                                new BootstrapConfig.InitialMember(3, "c.example:7001", "west"))));
         all.put("Register", REGISTER);
         all.put("Levels", LEVELS);
         all.put("Requirement", new Requirement(LEVELS, "another storage speaks for node 2", false));
@@ -338,15 +338,19 @@ class GoldenBytesTest {
         all.put("client.ChangeProgress", new ClientMessage.ChangeProgress(PROGRESS));
         all.put(
                 "client.Operate",
-                new ClientMessage.Operate(7, ClientMessage.Task.SNAPSHOT_PART, 0, 43, 9_000, 0x01020304, 4_096, 512));
-        all.put("client.Operate with-node", new ClientMessage.Operate(ClientMessage.Task.HAND_OVER, 2, 0));
+                new ClientMessage.AdminRequest(
+                        7, ClientMessage.Task.SNAPSHOT_PART, 0, 43, 9_000, 0x01020304, 4_096, 512));
+        all.put(
+                "client.Operate with-node",
+                new ClientMessage.AdminRequest(ClientMessage.Task.TRANSFER_LEADERSHIP, 2, 0));
         all.put(
                 "client.Operate rotate-keys",
-                new ClientMessage.Operate(1, ClientMessage.Task.ROTATE_KEYS, 0, 7, 9, 0, 0, 0));
-        all.put("client.Operate read-index", new ClientMessage.Operate(ClientMessage.Task.READ_INDEX, 0, 0));
+                new ClientMessage.AdminRequest(1, ClientMessage.Task.ROTATE_KEYS, 0, 7, 9, 0, 0, 0));
+        all.put("client.Operate read-index", new ClientMessage.AdminRequest(ClientMessage.Task.READ_INDEX, 0, 0));
         all.put(
                 "client.Operated",
-                new ClientMessage.Operated(7, ClientMessage.Status.OK, 43, 9_000, 0x01020304, Bytes.utf8("a part")));
+                new ClientMessage.AdminResponse(
+                        7, ClientMessage.Status.OK, 43, 9_000, 0x01020304, Bytes.utf8("a part")));
         all.put("client.Routed", new ClientMessage.Routed(5, Bytes.utf8("a frame")));
         all.put("client.Locate", new ClientMessage.Locate(7, "alice"));
         all.put(
@@ -432,7 +436,7 @@ class GoldenBytesTest {
                 new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2, LEVELS, REGISTER));
         all.put("snapshot.Configuration", new SnapshotPart.Configuration(1, sampleBootstrapRecord()));
         all.put("snapshot.Session", new SnapshotPart.Session(0x0102030405060708L, 1_790_000_000_000L, 299, 1));
-        all.put("snapshot.Answer", new SnapshotPart.Answer(300, Bytes.utf8("answer")));
+        all.put("snapshot.Answer", new SnapshotPart.CachedResult(300, Bytes.utf8("answer")));
         for (Command.Kind kind : Command.Kind.values()) {
             Command other = new Command(
                     kind,
@@ -460,9 +464,9 @@ class GoldenBytesTest {
                 2,
                 2,
                 List.of(
-                        new BootstrapConfig.Founder(1, "a.example:7001"),
-                        new BootstrapConfig.Founder(2, "b.example:7001"),
-                        new BootstrapConfig.Founder(3, "c.example:7001")));
+                        new BootstrapConfig.InitialMember(1, "a.example:7001"),
+                        new BootstrapConfig.InitialMember(2, "b.example:7001"),
+                        new BootstrapConfig.InitialMember(3, "c.example:7001")));
     }
 
     private static Hello.Member memberHello(

@@ -134,8 +134,8 @@ class HostBytesTest {
         assertCommand(new CatalogCommand.Retire(3, List.of(1)), "4205 0803 120101");
         assertCommand(new CatalogCommand.Spread(List.of(1)), "4a03 120101");
         assertCommand(new CatalogCommand.Spread(List.of()), "4a00");
-        CatalogCommand.Answer answer = new CatalogCommand.Answer(5, "no", true);
-        assertGolden(answer, CatalogCodec.encode(answer), CatalogCodec::decodeAnswer, "0805 12026e6f 1801");
+        CatalogCommand.CatalogResult answer = new CatalogCommand.CatalogResult(5, "no", true);
+        assertGolden(answer, CatalogCodec.encode(answer), CatalogCodec::decodeResult, "0805 12026e6f 1801");
     }
 
     @Test

@@ -14,9 +14,9 @@ import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
-import dev.multipaxos.wire.proto.HandshakeProto.ClientGreeting;
-import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
-import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
+import dev.multipaxos.wire.proto.HandshakeProto.ClientHello;
+import dev.multipaxos.wire.proto.HandshakeProto.HelloFrame;
+import dev.multipaxos.wire.proto.HandshakeProto.MemberHello;
 import dev.multipaxos.wire.proto.JournalProto.PinnedHead;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.LeaseLimit;
@@ -92,7 +92,7 @@ class OtherCodecsTest {
         assertThat(HelloCodec.decode(HelloCodec.encode(new Hello.Client(9, 5, 1))))
                 .isEqualTo(new Hello.Client(9, 5, 1));
         refused(
-                () -> HelloCodec.decode(wrap(Greeting.newBuilder().setVersion(9))),
+                () -> HelloCodec.decode(wrap(HelloFrame.newBuilder().setVersion(9))),
                 "a handshake of version 9 is of an unknown kind; this side uses version 1");
     }
 
@@ -102,18 +102,18 @@ class OtherCodecsTest {
         refused(() -> HelloCodec.decode(Bytes.EMPTY), "a handshake without a version");
         refused(
                 () -> HelloCodec.decode(
-                        wrap(Greeting.newBuilder().setVersion(1).setClient(ClientGreeting.newBuilder()))),
+                        wrap(HelloFrame.newBuilder().setVersion(1).setClient(ClientHello.newBuilder()))),
                 "group 0, but ids begin at 1");
     }
 
-    private static Bytes wrap(Greeting.Builder greeting) {
+    private static Bytes wrap(HelloFrame.Builder greeting) {
         return Bytes.wrap(greeting.build().toByteArray());
     }
 
     @Test
     void an_invalid_bootstrap_configuration_is_not_encoded() {
-        BootstrapConfig.Founder one = new BootstrapConfig.Founder(1, "a:1");
-        BootstrapConfig.Founder two = new BootstrapConfig.Founder(2, "b:1");
+        BootstrapConfig.InitialMember one = new BootstrapConfig.InitialMember(1, "a:1");
+        BootstrapConfig.InitialMember two = new BootstrapConfig.InitialMember(2, "b:1");
 
         assertNotEncoded(majorityRecord(1024, 1), "a bootstrap configuration with 0 members; there must be 1 to 64");
         assertNotEncoded(
@@ -121,15 +121,15 @@ class OtherCodecsTest {
                 "initial member 1 after 2; ids must be positive, unique and ascending");
         assertNotEncoded(majorityRecord(1024, 1, one, one), "initial member 1 after 1");
         assertNotEncoded(
-                majorityRecord(1024, 1, new BootstrapConfig.Founder(1, "")), "initial member 1 has no address");
+                majorityRecord(1024, 1, new BootstrapConfig.InitialMember(1, "")), "initial member 1 has no address");
         assertNotEncoded(majorityRecord(0, 1, one), "alpha is 0 but must be positive");
         assertNotEncoded(majorityRecord(1024, 3, one, two), "a quorum of 3 for phase 1 among 2 members");
-        BootstrapConfig.Founder east = new BootstrapConfig.Founder(1, "a:1", "east");
+        BootstrapConfig.InitialMember east = new BootstrapConfig.InitialMember(1, "a:1", "east");
         assertNotEncoded(
                 majorityRecord(1024, 1, east, two), "initial member 1 has a zone, but the quorum system is `majority`");
         assertNotEncoded(zones(1, east, two), "initial member 2 has no zone, but the quorum system is `zones`");
         assertNotEncoded(
-                zones(2, east, new BootstrapConfig.Founder(2, "b:1", "east")),
+                zones(2, east, new BootstrapConfig.InitialMember(2, "b:1", "east")),
                 "a quorum of 2 for phase 1 among 1 zones");
     }
 
@@ -141,7 +141,7 @@ class OtherCodecsTest {
 
     @Test
     void the_cluster_id_is_derived_from_the_bootstrap_configuration() {
-        BootstrapConfig.Founder one = new BootstrapConfig.Founder(1, "a:1");
+        BootstrapConfig.InitialMember one = new BootstrapConfig.InitialMember(1, "a:1");
         Bytes encoded = BootstrapConfigCodec.encode(majorityRecord(1024, 1, one));
 
         assertThat(BootstrapConfigCodec.clusterId(encoded))
@@ -151,19 +151,19 @@ class OtherCodecsTest {
                         BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(majorityRecord(1023, 1, one))));
     }
 
-    private static BootstrapConfig majorityRecord(int alpha, int phase1, BootstrapConfig.Founder... founders) {
+    private static BootstrapConfig majorityRecord(int alpha, int phase1, BootstrapConfig.InitialMember... founders) {
         return new BootstrapConfig(1, alpha, 1 << 20, 4 << 20, "majority", phase1, 1, List.of(founders));
     }
 
-    private static BootstrapConfig zones(int phase1, BootstrapConfig.Founder... founders) {
+    private static BootstrapConfig zones(int phase1, BootstrapConfig.InitialMember... founders) {
         return new BootstrapConfig(1, 1024, 1 << 20, 4 << 20, BootstrapConfig.ZONES, phase1, 1, List.of(founders));
     }
 
     @Test
     void a_handshake_with_an_overlong_zone_name_is_refused() {
-        Greeting.Builder greeting = Greeting.newBuilder()
+        HelloFrame.Builder greeting = HelloFrame.newBuilder()
                 .setVersion(1)
-                .setMember(MemberGreeting.newBuilder().setGroup(1).setFrom(1).setZone("east".repeat(16)));
+                .setMember(MemberHello.newBuilder().setGroup(1).setFrom(1).setZone("east".repeat(16)));
         refused(() -> HelloCodec.decode(wrap(greeting)), "a zone name of 64 characters; the maximum is 63");
     }
 

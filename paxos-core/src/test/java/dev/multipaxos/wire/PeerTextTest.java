@@ -8,8 +8,8 @@ import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.peer.PeerCodec;
-import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
-import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
+import dev.multipaxos.wire.proto.HandshakeProto.HelloFrame;
+import dev.multipaxos.wire.proto.HandshakeProto.MemberHello;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -26,9 +26,9 @@ class PeerTextTest {
 
     @Test
     void the_address_and_zone_of_a_handshake_are_decoded_as_one_line() throws WireException {
-        Greeting greeting = Greeting.newBuilder()
+        HelloFrame greeting = HelloFrame.newBuilder()
                 .setVersion(1)
-                .setMember(MemberGreeting.newBuilder()
+                .setMember(MemberHello.newBuilder()
                         .setGroup(1)
                         .setFrom(1)
                         .setAddress(FORGED)
@@ -44,7 +44,7 @@ class PeerTextTest {
         Envelope envelope = ((Format.Framed) format.sample().apply(new Samples(1))).envelope();
         for (ControlMessage controlMessage : List.of(
                 new ControlMessage.DiskFull(FORGED),
-                new ControlMessage.HandOverRefused(1, FORGED),
+                new ControlMessage.TransferLeadershipRefused(1, FORGED),
                 new ControlMessage.CommandRefused(1, 1, 1, FORGED))) {
             Bytes frame = Format.joined(PeerCodec.head(envelope, controlMessage), PeerCodec.body(controlMessage));
             assertThat(format.decode().decode(frame).toString()).contains(SAFE);

@@ -319,12 +319,12 @@ final class Samples {
         return new ControlMessage.ReadIndexReply(anyLong(), random.nextBoolean(), number(), idOrZero());
     }
 
-    ControlMessage.HandOver handOver() {
-        return new ControlMessage.HandOver(idOrZero());
+    ControlMessage.TransferLeadership handOver() {
+        return new ControlMessage.TransferLeadership(idOrZero());
     }
 
-    ControlMessage.HandOverRefused handOverRefused() {
-        return new ControlMessage.HandOverRefused(idOrZero(), "why " + anyLong());
+    ControlMessage.TransferLeadershipRefused handOverRefused() {
+        return new ControlMessage.TransferLeadershipRefused(idOrZero(), "why " + anyLong());
     }
 
     ControlMessage.DiskFull diskFull() {
@@ -332,8 +332,8 @@ final class Samples {
                 random.nextBoolean() ? "" : "why " + anyLong(), anyLong() >>> 1, random.nextBoolean());
     }
 
-    ControlMessage.CopyDigest copyDigest() {
-        return new ControlMessage.CopyDigest(
+    ControlMessage.ReplicaDigest copyDigest() {
+        return new ControlMessage.ReplicaDigest(
                 slot(),
                 random.nextLong(),
                 number(),
@@ -481,16 +481,16 @@ final class Samples {
     }
 
     BootstrapConfig bootstrapConfig() {
-        List<BootstrapConfig.Founder> members = new ArrayList<>();
+        List<BootstrapConfig.InitialMember> members = new ArrayList<>();
         boolean zones = random.nextInt(3) == 0;
         int node = 0;
         for (int i = random.nextInt(5); i >= 0; i--) {
             node += 1 + random.nextInt(200);
-            members.add(new BootstrapConfig.Founder(node, text(), zones ? zone() : ""));
+            members.add(new BootstrapConfig.InitialMember(node, text(), zones ? zone() : ""));
         }
         int voters = zones
                 ? (int) members.stream()
-                        .map(BootstrapConfig.Founder::zone)
+                        .map(BootstrapConfig.InitialMember::zone)
                         .distinct()
                         .count()
                 : members.size();
@@ -524,8 +524,8 @@ final class Samples {
         return new SnapshotPart.Session(anyLong(), anyLong(), slot(), random.nextInt(5_000));
     }
 
-    SnapshotPart.Answer snapshotAnswer() {
-        return new SnapshotPart.Answer(slot(), bytes());
+    SnapshotPart.CachedResult snapshotAnswer() {
+        return new SnapshotPart.CachedResult(slot(), bytes());
     }
 
     ClientMessage.Submit submit() {
@@ -638,14 +638,14 @@ final class Samples {
         return Commands.encode(commandList());
     }
 
-    ClientMessage.Operate operate() {
+    ClientMessage.AdminRequest operate() {
         ClientMessage.Task task = oneOf(ClientMessage.Task.values());
         boolean hasLease = switch (task) {
             case RENEW_LEASE, END_LEASE -> true;
             case SNAPSHOT_PART, LOG -> random.nextBoolean();
             default -> false;
         };
-        return new ClientMessage.Operate(
+        return new ClientMessage.AdminRequest(
                 anyLong(),
                 task,
                 idOrZero(),
@@ -657,8 +657,8 @@ final class Samples {
                 hasLease ? new ClientMessage.Lease(anyLong() | 1, random.nextBoolean()) : ClientMessage.Lease.NONE);
     }
 
-    ClientMessage.Operated operated() {
-        return new ClientMessage.Operated(anyLong(), status(), number(), number(), random.nextInt(), bytes());
+    ClientMessage.AdminResponse operated() {
+        return new ClientMessage.AdminResponse(anyLong(), status(), number(), number(), random.nextInt(), bytes());
     }
 
     private ClientMessage.Status status() {

@@ -15,7 +15,7 @@ import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import dev.multipaxos.wire.proto.CommonProto;
 import dev.multipaxos.wire.proto.CommonProto.ValueHead;
 import dev.multipaxos.wire.proto.CommonProto.ValueKind;
-import dev.multipaxos.wire.proto.HandshakeProto.Foundation;
+import dev.multipaxos.wire.proto.HandshakeProto.BootstrapRecord;
 import dev.multipaxos.wire.proto.JournalProto.AcceptedHead;
 import dev.multipaxos.wire.proto.JournalProto.ChosenHead;
 import dev.multipaxos.wire.proto.JournalProto.ChosenUpToHead;
@@ -28,9 +28,9 @@ import dev.multipaxos.wire.proto.JournalProto.PromisedHead;
 import dev.multipaxos.wire.proto.MembersProto;
 import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
-import dev.multipaxos.wire.proto.SnapshotProto.SnapshotAnswer;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotConfiguration;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotHeader;
+import dev.multipaxos.wire.proto.SnapshotProto.SnapshotResult;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotSession;
 import java.io.IOException;
 import java.util.List;
@@ -50,13 +50,13 @@ public class SchemaTest {
     private static final Bytes COMMANDS = Bytes.utf8("commands");
 
     private static final Map<String, Parser<? extends Message>> HEADS = Map.ofEntries(
-            Map.entry("FoundingRecord", Foundation.parser()),
-            Map.entry("FoundingRecord.restored", Foundation.parser()),
+            Map.entry("FoundingRecord", BootstrapRecord.parser()),
+            Map.entry("FoundingRecord.restored", BootstrapRecord.parser()),
             Map.entry("Register", MembersProto.Register.parser()),
             Map.entry("snapshot.Header", SnapshotHeader.parser()),
             Map.entry("snapshot.Configuration", SnapshotConfiguration.parser()),
             Map.entry("snapshot.Session", SnapshotSession.parser()),
-            Map.entry("snapshot.Answer", SnapshotAnswer.parser()),
+            Map.entry("snapshot.Answer", SnapshotResult.parser()),
             Map.entry("record.Promised", PromisedHead.parser()),
             Map.entry("record.Accepted", AcceptedHead.parser()),
             Map.entry("record.Chosen", ChosenHead.parser()),

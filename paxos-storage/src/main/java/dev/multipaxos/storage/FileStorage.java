@@ -269,7 +269,7 @@ public final class FileStorage implements DurableStorage {
     @Override
     public Bytes foundingRecord() throws StorageException {
         IdentityFile identityFile = identityFile();
-        return identityFile == null ? Bytes.EMPTY : identityFile.foundingRecord();
+        return identityFile == null ? Bytes.EMPTY : identityFile.bootstrapRecord();
     }
 
     @Override
@@ -300,7 +300,7 @@ public final class FileStorage implements DurableStorage {
     }
 
     @Override
-    public Identity open(int node, Bytes foundingRecord) throws StorageException {
+    public Identity open(int node, Bytes bootstrapRecord) throws StorageException {
         if (node <= 0) {
             throw new IllegalArgumentException("node id " + node + " must be positive");
         }
@@ -314,7 +314,7 @@ public final class FileStorage implements DurableStorage {
                     disk.describe(""),
                     background == null ? FileStorage::runAlone : background);
             StorageDirectory opened = new StorageDirectory(disk, random, options.segmentBytes(), keyring);
-            boolean formatted = opened.open(node, foundingRecord);
+            boolean formatted = opened.open(node, bootstrapRecord);
             BackgroundDeleter made =
                     new BackgroundDeleter(disk, executor("paxos-storage-remove"), keyring.files()::remove);
             backgroundDeleter = made;
@@ -399,8 +399,8 @@ public final class FileStorage implements DurableStorage {
     }
 
     @Override
-    public void foundAnew(Bytes foundingRecord) throws StorageException {
-        change(opened -> opened.foundAnew(foundingRecord));
+    public void foundAnew(Bytes bootstrapRecord) throws StorageException {
+        change(opened -> opened.replaceBootstrapConfig(bootstrapRecord));
     }
 
     @Override

@@ -43,7 +43,7 @@ class DirectWritesTest {
         random.nextBytes(content);
         try (DiskFile file = disk.create(name)) {
             Writes.all(file, ByteBuffer.wrap(content), 0);
-            file.force(true);
+            file.sync(true);
         }
         return content;
     }
@@ -120,7 +120,7 @@ class DirectWritesTest {
             assertThatThrownBy(plain::size).isInstanceOf(ClosedChannelException.class);
             // An fsync has no visible effect, but it fails on an interrupted thread. The failure shows that it ran.
             Thread.currentThread().interrupt();
-            assertThatThrownBy(() -> direct.force(false)).isInstanceOf(ClosedByInterruptException.class);
+            assertThatThrownBy(() -> direct.sync(false)).isInstanceOf(ClosedByInterruptException.class);
         } finally {
             Thread.interrupted();
         }

@@ -48,7 +48,7 @@ class FileSystemDiskTest {
     void fsync_is_called_for_a_file_for_its_directory_and_for_the_parent_of_a_new_directory() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         try (DiskFile file = disk.create("file")) {
-            assertFsyncs(() -> file.force(false));
+            assertFsyncs(() -> file.sync(false));
         }
         Assumptions.assumeTrue(
                 temp.getFileSystem().supportedFileAttributeViews().contains("posix"),

@@ -263,7 +263,7 @@ public final class RecordedDisk implements Disk {
         }
 
         @Override
-        public void force(boolean metadata) {
+        public void sync(boolean metadata) {
             note(new Force(content));
         }
 

@@ -86,14 +86,14 @@ final class Change {
 
     private MembershipChange begin(Members members, Function<Members, MembershipChange> changeRequest) {
         try {
-            Members asked = within == null
+            Members configured = within == null
                     ? members
                     : members.withDeadline(Setting.ofOption("--within", within).duration());
             if (quorums != null) {
                 int[] sizes = Setting.ofOption("--quorums", quorums).pair();
-                asked = asked.withQuorums(sizes[0], sizes[1]);
+                configured = configured.withQuorums(sizes[0], sizes[1]);
             }
-            return changeRequest.apply(asked);
+            return changeRequest.apply(configured);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
         }
@@ -101,17 +101,17 @@ final class Change {
 
     private static Set<Integer> follow(MembershipChange change, LeaderWatch watch, Output output)
             throws ExecutionException, InterruptedException, IOException {
-        Progress said = new Progress(Stage.WAITING, 0, 0, "");
-        Progress last = said;
+        Progress printed = new Progress(Stage.WAITING, 0, 0, "");
+        Progress last = printed;
         for (int looks = 1; ; looks++) {
             try {
                 return change.future().get(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 Progress now = change.progress();
                 boolean stays = isAlike(now, last); // Short-lived stages are not reported.
-                if (stays && (!isAlike(now, said) || (!now.equals(said) && looks % POLLS_PER_LINE == 0))) {
+                if (stays && (!isAlike(now, printed) || (!now.equals(printed) && looks % POLLS_PER_LINE == 0))) {
                     output.progress(text(now));
-                    said = now;
+                    printed = now;
                 }
                 last = now;
                 if (looks % POLLS_PER_LINE == 0) {

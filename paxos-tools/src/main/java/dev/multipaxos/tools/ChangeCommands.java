@@ -39,7 +39,7 @@ final class ChangeCommands {
 
         @Override
         public Integer call() throws IOException {
-            return change.run(members, wish -> wish.change(Set.of(), new TreeSet<>(added)));
+            return change.run(members, current -> current.change(Set.of(), new TreeSet<>(added)));
         }
     }
 
@@ -62,7 +62,7 @@ final class ChangeCommands {
 
         @Override
         public Integer call() throws IOException {
-            return change.run(members, wish -> wish.change(new TreeSet<>(removed), Set.of()));
+            return change.run(members, current -> current.change(new TreeSet<>(removed), Set.of()));
         }
     }
 
@@ -93,7 +93,7 @@ final class ChangeCommands {
 
         @Override
         public Integer call() throws IOException {
-            return change.run(members, wish -> wish.change(new TreeSet<>(removed), new TreeSet<>(added)));
+            return change.run(members, current -> current.change(new TreeSet<>(removed), new TreeSet<>(added)));
         }
     }
 
@@ -123,7 +123,7 @@ final class ChangeCommands {
         @Override
         public Integer call() throws IOException {
             return change.run(
-                    members, wish -> wish.withZones(counted == Counted.ON).change(Set.of(), Set.of()));
+                    members, current -> current.withZones(counted == Counted.ON).change(Set.of(), Set.of()));
         }
     }
 }

@@ -87,9 +87,9 @@ record Cluster(
         return new Target(operator, false, null);
     }
 
-    /** Like {@link #operate}, but passes the {@link #target} to the task. */
+    /** Like {@link #withOperator}, but passes the {@link #target} to the task. */
     <T> T onTarget(TargetTask<T> task) throws IOException {
-        return operate(operator -> task.run(target(operator)));
+        return withOperator(operator -> task.run(target(operator)));
     }
 
     /** {@return a client, which the caller closes} */
@@ -140,7 +140,7 @@ record Cluster(
      * Runs a task with an {@link Operator}. If the task fails, this method adds advice about the command-line options
      * to the error message.
      */
-    <T> T operate(Task<T> task) throws IOException {
+    <T> T withOperator(Task<T> task) throws IOException {
         try (Operator operator = operator(transport())) {
             return task.run(operator);
         } catch (PaxosException.InvalidConfiguration e) {

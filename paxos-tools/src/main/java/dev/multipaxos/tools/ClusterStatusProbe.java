@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
  * specified, because this machine might reach the members only through a tunnel.
  *
  * @param list the membership
- * @param answers the result for each member, by id
+ * @param results the result for each member, by id
  */
-record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
+record ClusterStatusProbe(MemberList list, SortedMap<Integer, Result> results) {
 
     /**
      * The result for one member.
      *
      * @param address the address at which the member responded, or was expected to respond
      * @param status the member's status; null if it did not respond
-     * @param trouble the reason why there is no status; empty if there is a status
+     * @param error the reason why there is no status; empty if there is a status
      */
-    record Answer(String address, @Nullable NodeStatus status, String trouble) {}
+    record Result(String address, @Nullable NodeStatus status, String error) {}
 
     static ClusterStatusProbe of(ClusterSurvey found) {
-        SortedMap<Integer, Answer> answers = new TreeMap<>();
+        SortedMap<Integer, Result> results = new TreeMap<>();
         for (ClusterSurvey.Entry member : found.members()) {
-            answers.put(member.id(), new Answer(member.reachedAt(), member.status(), member.failure()));
+            results.put(member.id(), new Result(member.reachedAt(), member.status(), member.failure()));
         }
-        return new ClusterStatusProbe(listOf(found), answers);
+        return new ClusterStatusProbe(listOf(found), results);
     }
 
     static MemberList listOf(ClusterSurvey found) {
@@ -57,10 +57,10 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
         if (!statuses().stream().allMatch(status -> status.log().rebuilding())) {
             return this;
         }
-        SortedMap<Integer, Answer> all = new TreeMap<>(answers);
+        SortedMap<Integer, Result> all = new TreeMap<>(results);
         for (NonMembers.Node node : others.get()) {
             if (node.status().log().rebuilding()) {
-                all.putIfAbsent(node.status().node(), new Answer(node.address(), node.status(), ""));
+                all.putIfAbsent(node.status().node(), new Result(node.address(), node.status(), ""));
             }
         }
         return new ClusterStatusProbe(list, all);
@@ -68,8 +68,8 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
 
     /** {@return the statuses of the members that responded} */
     List<NodeStatus> statuses() {
-        return answers.values().stream()
-                .flatMap(answer -> Stream.ofNullable(answer.status()))
+        return results.values().stream()
+                .flatMap(result -> Stream.ofNullable(result.status()))
                 .toList();
     }
 
@@ -78,8 +78,8 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
      * all other members}
      */
     boolean isHealthy() {
-        return answers.values().stream()
-                .map(Answer::status)
+        return results.values().stream()
+                .map(Result::status)
                 .allMatch(status -> status != null
                         && status.health().isReady()
                         && !status.log().rebuilding()
@@ -100,7 +100,7 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
      */
     int member(Target target, int id) {
         if (target.group() == null) {
-            answer(id);
+            result(id);
             return id;
         }
         return list.members().stream()
@@ -116,13 +116,13 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
     }
 
     /** {@return the result for a member} Throws {@link CommandFailed} if no member has this id. */
-    Answer answer(int member) {
-        Answer answer = answers.get(member);
-        if (answer == null) {
+    Result result(int member) {
+        Result result = results.get(member);
+        if (result == null) {
             throw new CommandFailed(
                     CommandFailed.FAILED, "node " + member + " is not a member; the members are " + list.members());
         }
-        return answer;
+        return result;
     }
 
     /**
@@ -130,12 +130,12 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
      * no member has this id.
      */
     String reached(int member) {
-        Answer answer = answer(member);
-        if (answer.status() == null) {
+        Result result = result(member);
+        if (result.status() == null) {
             throw new CommandFailed(
                     CommandFailed.UNAVAILABLE,
-                    "member " + member + " at " + answer.address() + " does not respond: " + answer.trouble());
+                    "member " + member + " at " + result.address() + " does not respond: " + result.error());
         }
-        return answer.address();
+        return result.address();
     }
 }

@@ -42,8 +42,8 @@ final class CommandFailed extends RuntimeException {
             return of(cause);
         } else if (failure instanceof CommandFailed known) {
             return known;
-        } else if (failure instanceof IOException trouble) {
-            return new CommandFailed(FAILED, text(trouble));
+        } else if (failure instanceof IOException io) {
+            return new CommandFailed(FAILED, text(io));
         } else if (failure instanceof RangesException) {
             return new CommandFailed(FAILED, String.valueOf(failure.getMessage()));
         } else if (failure instanceof PaxosException known) {

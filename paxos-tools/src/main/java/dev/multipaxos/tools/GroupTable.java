@@ -165,12 +165,12 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             }
         }
         if (newest == null) {
-            hosts.catalog().answers().values().stream()
-                    .filter(answer -> answer.status() == null)
-                    .forEach(answer -> failures.append("\n  ")
-                            .append(answer.address())
+            hosts.catalog().results().values().stream()
+                    .filter(result -> result.status() == null)
+                    .forEach(result -> failures.append("\n  ")
+                            .append(result.address())
                             .append(": ")
-                            .append(answer.trouble()));
+                            .append(result.error()));
             throw new CommandFailed(CommandFailed.UNAVAILABLE, "no host listed its groups:" + failures);
         }
         List<Integer> full = hosts.statuses().values().stream()

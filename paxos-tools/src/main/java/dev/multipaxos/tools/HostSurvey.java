@@ -21,22 +21,22 @@ record HostSurvey(ClusterStatusProbe catalog, SortedMap<Integer, HostStatus> sta
     static HostSurvey of(Operator operator, List<String> addresses) throws IOException {
         ClusterStatusProbe catalog = ClusterStatusProbe.of(operator.survey(addresses, id -> true));
         Map<Integer, CompletableFuture<HostStatus>> requests = new TreeMap<>();
-        catalog.answers().forEach((id, answer) -> {
-            if (answer.status() != null) {
-                requests.put(id, operator.hostStatus(answer.address()));
+        catalog.results().forEach((id, result) -> {
+            if (result.status() != null) {
+                requests.put(id, operator.hostStatus(result.address()));
             }
         });
-        SortedMap<Integer, ClusterStatusProbe.Answer> answers = new TreeMap<>(catalog.answers());
+        SortedMap<Integer, ClusterStatusProbe.Result> results = new TreeMap<>(catalog.results());
         SortedMap<Integer, HostStatus> statuses = new TreeMap<>();
         requests.forEach((id, request) -> {
-            String address = catalog.answer(id).address();
+            String address = catalog.result(id).address();
             try {
                 statuses.put(id, request.join());
             } catch (CompletionException e) {
-                answers.put(id, new ClusterStatusProbe.Answer(address, null, Cluster.failureReason(address, e)));
+                results.put(id, new ClusterStatusProbe.Result(address, null, Cluster.failureReason(address, e)));
             }
         });
-        return new HostSurvey(new ClusterStatusProbe(catalog.list(), answers), statuses);
+        return new HostSurvey(new ClusterStatusProbe(catalog.list(), results), statuses);
     }
 
     /** {@return whether the catalog is healthy, every host is ready, and no host reports a problem with its groups} */

@@ -45,13 +45,16 @@ final class InspectCommand extends DirectoryCommand {
         Identity identity = summary.identity();
         if (identity != null) {
             out.println("node " + identity.node() + ", storage " + Long.toHexString(identity.storageId()));
-            BootstrapConfig founding = identity.founding();
-            if (founding != null) {
-                String kind = founding.group() == BootstrapConfig.CATALOG ? "a PaxosHost, whose catalog is " : "";
-                out.println("bootstrapped as " + kind + "group " + founding.group() + ", alpha " + founding.alpha()
-                        + ", quorums " + founding.phase1() + " and " + founding.phase2()
-                        + (founding.quorumSystem().equals(BootstrapConfig.ZONES) ? " of the zones" : ""));
-                founding.members()
+            BootstrapConfig bootstrapConfig = identity.bootstrapConfig();
+            if (bootstrapConfig != null) {
+                String kind =
+                        bootstrapConfig.group() == BootstrapConfig.CATALOG ? "a PaxosHost, whose catalog is " : "";
+                out.println("bootstrapped as " + kind + "group " + bootstrapConfig.group() + ", alpha "
+                        + bootstrapConfig.alpha()
+                        + ", quorums " + bootstrapConfig.phase1() + " and " + bootstrapConfig.phase2()
+                        + (bootstrapConfig.quorumSystem().equals(BootstrapConfig.ZONES) ? " of the zones" : ""));
+                bootstrapConfig
+                        .members()
                         .forEach(member -> out.println("  member " + member.node() + " at " + member.address()
                                 + (member.zone().isEmpty() ? "" : " in zone " + member.zone())));
             }
@@ -154,17 +157,17 @@ final class InspectCommand extends DirectoryCommand {
     private static void write(JsonGenerator json, Identity identity) throws IOException {
         json.writeNumberField("node", identity.node());
         json.writeStringField("storageId", Long.toHexString(identity.storageId()));
-        BootstrapConfig founding = identity.founding();
-        if (founding == null) {
+        BootstrapConfig bootstrapConfig = identity.bootstrapConfig();
+        if (bootstrapConfig == null) {
             return;
         }
         json.writeObjectFieldStart("founding");
-        json.writeNumberField("group", founding.group());
-        json.writeNumberField("alpha", founding.alpha());
-        json.writeNumberField("phase1", founding.phase1());
-        json.writeNumberField("phase2", founding.phase2());
+        json.writeNumberField("group", bootstrapConfig.group());
+        json.writeNumberField("alpha", bootstrapConfig.alpha());
+        json.writeNumberField("phase1", bootstrapConfig.phase1());
+        json.writeNumberField("phase2", bootstrapConfig.phase2());
         json.writeArrayFieldStart("members");
-        for (BootstrapConfig.Founder member : founding.members()) {
+        for (BootstrapConfig.InitialMember member : bootstrapConfig.members()) {
             json.writeStartObject();
             json.writeNumberField("node", member.node());
             json.writeStringField("address", member.address());

@@ -54,10 +54,10 @@ final class NonMembers {
     }
 
     /** {@return the nodes at the given addresses, and at those of absent members, that are not among the members} */
-    List<Node> besides(Map<Integer, ClusterStatusProbe.Answer> members) {
+    List<Node> besides(Map<Integer, ClusterStatusProbe.Result> members) {
         Stream<Optional<Node>> replacements = members.values().stream()
                 .filter(member -> !requests.containsKey(member.address()))
-                .map(member -> waiting(member.address(), member.trouble()));
+                .map(member -> waiting(member.address(), member.error()));
         requests.values()
                 .forEach(request -> request.completeOnTimeout(Optional.empty(), GRACE_MILLIS, TimeUnit.MILLISECONDS));
         return Stream.concat(requests.values().stream().map(CompletableFuture::join), replacements)

@@ -110,7 +110,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     private void restoreLive(Restoration restoration) throws IOException {
         Cluster cluster = connection.cluster();
-        cluster.operate(operator -> {
+        cluster.withOperator(operator -> {
             restoration.restoreInto(operator, cluster.addresses());
             return 0;
         });

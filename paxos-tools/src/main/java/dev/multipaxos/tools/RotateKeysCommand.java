@@ -53,7 +53,7 @@ final class RotateKeysCommand implements Callable<Integer> {
             members.forEach(clusterStatusProbe::reached); // Fail before any member has started its rotation.
             for (int member : members) {
                 NodeStatus status =
-                        Objects.requireNonNull(clusterStatusProbe.answer(member).status());
+                        Objects.requireNonNull(clusterStatusProbe.result(member).status());
                 print(
                         member,
                         rotate(operator, clusterStatusProbe, member),
@@ -65,7 +65,7 @@ final class RotateKeysCommand implements Callable<Integer> {
 
     private static EncryptionStatus rotate(Operator operator, ClusterStatusProbe clusterStatusProbe, int member) {
         String address = clusterStatusProbe.reached(member);
-        NodeStatus status = clusterStatusProbe.answer(member).status();
+        NodeStatus status = clusterStatusProbe.result(member).status();
         CompletableFuture<EncryptionStatus> rotation = operator.finishKeyRotation(address);
         try {
             if (status != null && status.membership().isWitness()) {

@@ -76,12 +76,12 @@ final class SafeToStopCommand implements Callable<Integer> {
 
     private int report(ClusterStatusProbe clusterStatusProbe, Rule rule) throws IOException {
         Set<Integer> stopped = new TreeSet<>(members);
-        stopped.forEach(clusterStatusProbe::answer); // This fails if an id does not belong to a member.
+        stopped.forEach(clusterStatusProbe::result); // This fails if an id does not belong to a member.
         StopSafety now = rule.evaluate(id -> true);
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
-        clusterStatusProbe.answers().forEach((id, answer) -> {
-            if (answer.status() == null) {
-                unavailable.put(id, "it does not respond: " + answer.trouble());
+        clusterStatusProbe.results().forEach((id, result) -> {
+            if (result.status() == null) {
+                unavailable.put(id, "it does not respond: " + result.error());
             }
         });
         Map<Integer, String> unsafe = unsafe(clusterStatusProbe, rule, stopped);

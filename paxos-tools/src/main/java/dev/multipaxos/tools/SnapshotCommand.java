@@ -59,12 +59,12 @@ final class SnapshotCommand implements Callable<Integer> {
                     .survey(cluster.addresses(), id -> members.isEmpty() || members.contains(target.id(id))));
             List<Integer> selected = members.isEmpty()
                     ? survey.list().members().stream()
-                            .filter(member -> !isWitness(survey.answer(member)))
+                            .filter(member -> !isWitness(survey.result(member)))
                             .toList()
                     : members.stream().map(id -> survey.member(target, id)).toList();
             selected.forEach(survey::reached); // Check all members before taking any snapshot.
             for (int member : selected) {
-                if (target.isHosts() && isWitness(survey.answer(member))) {
+                if (target.isHosts() && isWitness(survey.result(member))) {
                     throw new CommandFailed(
                             CommandFailed.FAILED,
                             target.name(member)
@@ -85,8 +85,8 @@ final class SnapshotCommand implements Callable<Integer> {
         });
     }
 
-    private static boolean isWitness(ClusterStatusProbe.Answer answer) {
-        NodeStatus status = answer.status();
+    private static boolean isWitness(ClusterStatusProbe.Result result) {
+        NodeStatus status = result.status();
         return status != null && status.membership().isWitness();
     }
 

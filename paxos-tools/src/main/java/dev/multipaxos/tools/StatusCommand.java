@@ -62,7 +62,7 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        return cluster.operate(operator -> {
+        return cluster.withOperator(operator -> {
             NonMembers others = new NonMembers(operator, cluster.addresses());
             Target target;
             try {
@@ -107,7 +107,7 @@ final class StatusCommand implements Callable<Integer> {
 
     private boolean showMembers(Target target, ClusterStatusProbe listed, NonMembers others) throws IOException {
         ClusterStatusProbe members =
-                target.isHosts() ? listed : listed.withRebuilding(() -> others.besides(listed.answers()));
+                target.isHosts() ? listed : listed.withRebuilding(() -> others.besides(listed.results()));
         if (output.isJson()) {
             output.json(json -> write(json, target.group(), target::id, members));
             return members.isHealthy();
@@ -117,13 +117,13 @@ final class StatusCommand implements Callable<Integer> {
                 : Verdict.ofNodes(members.statuses());
         StatusPrinter printer = new StatusPrinter(output, target, details);
         printer.addMembers(verdict, members, Map.of());
-        printer.addNonMembers(target.isHosts() ? List.of() : others.besides(members.answers()));
+        printer.addNonMembers(target.isHosts() ? List.of() : others.besides(members.results()));
         printer.print(verdict);
         return members.isHealthy();
     }
 
     private boolean showHosts(Target target, HostSurvey hosts, NonMembers others) throws IOException {
-        List<GroupTable.Row> troubled = hosts.isHealthy() || hosts.statuses().isEmpty()
+        List<GroupTable.Row> unhealthy = hosts.isHealthy() || hosts.statuses().isEmpty()
                 ? List.of()
                 : GroupTable.of(target.operator(), hosts).withProblems();
         if (output.isJson()) {
@@ -131,7 +131,7 @@ final class StatusCommand implements Callable<Integer> {
                 json.writeStartObject();
                 writeMembers(json, target::id, hosts.catalog(), hosts.statuses());
                 json.writeBooleanField("whole", hosts.isHealthy());
-                write(json, "groupsWithProblems", troubled);
+                write(json, "groupsWithProblems", unhealthy);
                 json.writeEndObject();
             });
             return hosts.isHealthy();
@@ -139,15 +139,15 @@ final class StatusCommand implements Callable<Integer> {
         Verdict verdict = Verdict.ofHosts(hosts.statuses().values());
         StatusPrinter printer = new StatusPrinter(output, target, details);
         printer.addMembers(verdict, hosts.catalog(), hosts.statuses());
-        printer.addNonMembers(others.besides(hosts.catalog().answers()));
+        printer.addNonMembers(others.besides(hosts.catalog().results()));
         printer.print(verdict);
-        if (!troubled.isEmpty()) {
-            printer.printSection(List.of("Groups with problems: " + troubled.size()));
-            GroupTable.lines(troubled.stream().limit(PROBLEM_GROUPS_MAX).toList())
+        if (!unhealthy.isEmpty()) {
+            printer.printSection(List.of("Groups with problems: " + unhealthy.size()));
+            GroupTable.lines(unhealthy.stream().limit(PROBLEM_GROUPS_MAX).toList())
                     .forEach(output::line);
         }
-        if (troubled.size() > PROBLEM_GROUPS_MAX) {
-            output.line("and " + (troubled.size() - PROBLEM_GROUPS_MAX) + " more; --groups lists all groups");
+        if (unhealthy.size() > PROBLEM_GROUPS_MAX) {
+            output.line("and " + (unhealthy.size() - PROBLEM_GROUPS_MAX) + " more; --groups lists all groups");
         }
         return hosts.isHealthy();
     }
@@ -205,8 +205,8 @@ final class StatusCommand implements Callable<Integer> {
             JsonGenerator json, IntUnaryOperator ids, ClusterStatusProbe members, Map<Integer, HostStatus> hosts)
             throws IOException {
         json.writeArrayFieldStart("members");
-        for (Map.Entry<Integer, ClusterStatusProbe.Answer> each :
-                members.answers().entrySet()) {
+        for (Map.Entry<Integer, ClusterStatusProbe.Result> each :
+                members.results().entrySet()) {
             json.writeStartObject();
             json.writeNumberField("id", ids.applyAsInt(each.getKey()));
             json.writeStringField("address", each.getValue().address());
@@ -214,7 +214,7 @@ final class StatusCommand implements Callable<Integer> {
             HostStatus host = hosts.get(each.getKey());
             json.writeBooleanField("answers", status != null);
             if (status == null) {
-                json.writeStringField("trouble", each.getValue().trouble());
+                json.writeStringField("trouble", each.getValue().error());
             } else {
                 write(json, ids, status, host == null ? status.health() : host.health());
             }

@@ -61,17 +61,17 @@ final class StatusPrinter {
 
     /** Adds the members. {@code hosts} has the statuses of the whole hosts, if the members are hosts. */
     void addMembers(Verdict verdict, ClusterStatusProbe members, Map<Integer, HostStatus> hosts) {
-        members.answers().forEach((member, answer) -> {
+        members.results().forEach((member, result) -> {
             MemberState state = verdict.states().getOrDefault(member, MemberState.UNKNOWN);
-            NodeStatus status = answer.status();
+            NodeStatus status = result.status();
             String zone = members.statuses().stream()
                     .map(any -> any.membership().zones().getOrDefault(member, ""))
                     .reduce("", (first, next) -> first.isEmpty() ? next : first);
             if (status == null) {
-                table.add(target.id(member), answer.address(), state, zone);
-                notes.add(target.name(member) + ": does not respond: " + answer.trouble());
+                table.add(target.id(member), result.address(), state, zone);
+                notes.add(target.name(member) + ": does not respond: " + result.error());
             } else {
-                addRow(answer.address(), state, zone, role(status), status, hosts.get(member));
+                addRow(result.address(), state, zone, role(status), status, hosts.get(member));
                 addNotes(target.name(member), status, hosts.get(member), members.unreached(status));
             }
         });

@@ -20,9 +20,9 @@ final class Summary implements DirectoryVisitor {
      *
      * @param node the node id
      * @param storageId the storage id
-     * @param founding the cluster's bootstrap configuration, or null if it cannot be decoded
+     * @param bootstrapConfig the cluster's bootstrap configuration, or null if it cannot be decoded
      */
-    record Identity(int node, long storageId, @Nullable BootstrapConfig founding) {}
+    record Identity(int node, long storageId, @Nullable BootstrapConfig bootstrapConfig) {}
 
     /**
      * The contents of the manifest, the file that lists the journal's files.
@@ -93,14 +93,14 @@ final class Summary implements DirectoryVisitor {
     private long mark;
 
     @Override
-    public void identity(int node, long storageId, Bytes foundingRecord) {
-        BootstrapConfig founding = null;
+    public void identity(int node, long storageId, Bytes bootstrapRecord) {
+        BootstrapConfig bootstrapConfig = null;
         try {
-            founding = BootstrapConfigCodec.decode(foundingRecord);
+            bootstrapConfig = BootstrapConfigCodec.decode(bootstrapRecord);
         } catch (WireException e) {
             damage("IDENTITY", 0, "the bootstrap configuration is intact but cannot be decoded: " + e.getMessage());
         }
-        identity = new Identity(node, storageId, founding);
+        identity = new Identity(node, storageId, bootstrapConfig);
     }
 
     @Override

@@ -31,7 +31,7 @@ final class SurvivingReplica implements DirectoryVisitor {
     private final Path directory;
     private int node;
     private long cluster;
-    private @Nullable BootstrapConfig founding;
+    private @Nullable BootstrapConfig bootstrapConfig;
     private long chosenUpTo;
     private long votedUpTo;
     private Ballot lastVote = Ballot.ZERO;
@@ -57,7 +57,7 @@ final class SurvivingReplica implements DirectoryVisitor {
         boolean isStorage = keys == null
                 ? FileStorage.inspect(disk, survivingReplica)
                 : FileStorage.inspect(disk, keys, survivingReplica);
-        if (!isStorage || survivingReplica.founding == null) {
+        if (!isStorage || survivingReplica.bootstrapConfig == null) {
             Path log = directory.resolve("log");
             throw new CommandFailed(
                     CommandFailed.USAGE,
@@ -68,12 +68,12 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     @Override
-    public void identity(int id, long storage, Bytes foundingRecord) {
+    public void identity(int id, long storage, Bytes bootstrapRecord) {
         storageId = storage;
         node = id;
-        cluster = BootstrapConfigCodec.clusterId(foundingRecord);
+        cluster = BootstrapConfigCodec.clusterId(bootstrapRecord);
         try {
-            founding = BootstrapConfigCodec.decode(foundingRecord);
+            bootstrapConfig = BootstrapConfigCodec.decode(bootstrapRecord);
         } catch (WireException e) {
             damaged++;
         }
@@ -157,7 +157,7 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     boolean isHost() {
-        return founding != null && founding.group() == BootstrapConfig.CATALOG;
+        return bootstrapConfig != null && bootstrapConfig.group() == BootstrapConfig.CATALOG;
     }
 
     int node() {

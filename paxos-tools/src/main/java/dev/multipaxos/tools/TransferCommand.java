@@ -38,7 +38,7 @@ final class TransferCommand implements Callable<Integer> {
      * The minimum time to wait for progress while a host transfers the leadership of all its groups. A host starts
      * transfers only once a second, so a very short timeout could expire before any progress is visible.
      */
-    private static final Duration PATIENCE_MIN = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT_MIN = Duration.ofSeconds(3);
 
     @Parameters(
             arity = "0..1",
@@ -136,9 +136,7 @@ final class TransferCommand implements Callable<Integer> {
                         .join();
             }
             status = awaitDrained(
-                    operator,
-                    address,
-                    cluster.timeout().compareTo(PATIENCE_MIN) < 0 ? PATIENCE_MIN : cluster.timeout());
+                    operator, address, cluster.timeout().compareTo(TIMEOUT_MIN) < 0 ? TIMEOUT_MIN : cluster.timeout());
         }
         int leading = status.leading();
         boolean leadsCatalog = status.catalogLeader() == host;
@@ -171,14 +169,14 @@ final class TransferCommand implements Callable<Integer> {
      * {@return the host's status once it leads no group, or once the number of groups that it leads has not fallen for
      * the given time}
      */
-    private HostStatus awaitDrained(Operator operator, String address, Duration patience) {
+    private HostStatus awaitDrained(Operator operator, String address, Duration timeout) {
         Executor later = CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS);
         int fewest = Integer.MAX_VALUE;
         long progressNanos = System.nanoTime();
         while (true) {
             HostStatus status = operator.hostStatus(address).join();
             if (status.leading() == 0
-                    || (status.leading() >= fewest && System.nanoTime() - progressNanos >= patience.toNanos())) {
+                    || (status.leading() >= fewest && System.nanoTime() - progressNanos >= timeout.toNanos())) {
                 return status;
             } else if (status.leading() < fewest) {
                 fewest = status.leading();

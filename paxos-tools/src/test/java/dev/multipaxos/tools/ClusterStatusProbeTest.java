@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.NodeStatusBuilder;
-import dev.multipaxos.tools.ClusterStatusProbe.Answer;
+import dev.multipaxos.tools.ClusterStatusProbe.Result;
 import dev.multipaxos.transport.netty.MemberList;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -34,13 +34,13 @@ class ClusterStatusProbeTest {
                 .connected(List.of(connected));
     }
 
-    private static ClusterStatusProbe of(Answer one, Answer two) {
+    private static ClusterStatusProbe of(Result one, Result two) {
         MemberList list = new MemberList(Set.of(1, 2), Map.of(1, "db1:7001", 2, "db2:7001"), 1, true);
         return new ClusterStatusProbe(list, new TreeMap<>(Map.of(1, one, 2, two)));
     }
 
     private static ClusterStatusProbe of(NodeStatusBuilder one, NodeStatusBuilder two) {
-        return of(new Answer("db1:7001", one.build(), ""), new Answer("db2:7001", two.build(), ""));
+        return of(new Result("db1:7001", one.build(), ""), new Result("db2:7001", two.build(), ""));
     }
 
     @Test
@@ -52,7 +52,7 @@ class ClusterStatusProbeTest {
         assertThat(of(follower(1, 2), follower(2, 1).rebuilding(true)).isHealthy())
                 .isFalse();
         assertThat(of(follower(1, 2), follower(2, 1).leader(0)).isHealthy()).isFalse();
-        assertThat(of(new Answer("db1:7001", follower(1, 2).build(), ""), new Answer("db2:7001", null, "no"))
+        assertThat(of(new Result("db1:7001", follower(1, 2).build(), ""), new Result("db2:7001", null, "no"))
                         .isHealthy())
                 .isFalse();
     }
@@ -60,7 +60,7 @@ class ClusterStatusProbeTest {
     @Test
     void the_json_status_keeps_its_field_names() throws IOException {
         ClusterStatusProbe clusterStatusProbe =
-                of(new Answer("db1:7001", follower(1, 2).build(), ""), new Answer("db2:7001", null, "it \"sleeps\""));
+                of(new Result("db1:7001", follower(1, 2).build(), ""), new Result("db2:7001", null, "it \"sleeps\""));
         StringWriter out = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
             StatusCommand.write(json, null, id -> id, clusterStatusProbe);
@@ -84,14 +84,14 @@ class ClusterStatusProbeTest {
         List<NonMembers.Node> others = List.of(
                 new NonMembers.Node("c:1", lost.node(3).build()),
                 new NonMembers.Node("d:1", NodeStatus.builder().node(4).build()));
-        Answer down = new Answer("a:1", null, "the request timed out");
+        Result down = new Result("a:1", null, "the request timed out");
 
         ClusterStatusProbe found =
-                of(down, new Answer("b:1", lost.node(2).build(), "")).withRebuilding(() -> others);
-        assertThat(found.answers()).containsOnlyKeys(1, 2, 3);
+                of(down, new Result("b:1", lost.node(2).build(), "")).withRebuilding(() -> others);
+        assertThat(found.results()).containsOnlyKeys(1, 2, 3);
         assertThat(found.isHealthy()).isFalse();
 
-        Answer intact = new Answer("b:1", NodeStatus.builder().node(2).build(), "");
-        assertThat(of(down, intact).withRebuilding(() -> others).answers()).containsOnlyKeys(1, 2);
+        Result intact = new Result("b:1", NodeStatus.builder().node(2).build(), "");
+        assertThat(of(down, intact).withRebuilding(() -> others).results()).containsOnlyKeys(1, 2);
     }
 }

@@ -35,7 +35,7 @@ class HostDirectoryTest {
                 "majority",
                 1,
                 1,
-                List.of(new BootstrapConfig.Founder(1, "h1:7101")));
+                List.of(new BootstrapConfig.InitialMember(1, "h1:7101")));
         try (FileStorage storage = FileStorage.at(directory).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN)) {
             storage.open(1, BootstrapConfigCodec.encode(founding));
             storage.replay((group, kind, from, to, body) -> {});

@@ -43,9 +43,9 @@ class PaxosLogTest {
             2,
             2,
             List.of(
-                    new BootstrapConfig.Founder(1, "a:1"),
-                    new BootstrapConfig.Founder(2, "b:2"),
-                    new BootstrapConfig.Founder(3, "c:3")));
+                    new BootstrapConfig.InitialMember(1, "a:1"),
+                    new BootstrapConfig.InitialMember(2, "b:2"),
+                    new BootstrapConfig.InitialMember(3, "c:3")));
 
     @TempDir
     Path temporary;

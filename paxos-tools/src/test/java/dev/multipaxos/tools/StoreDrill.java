@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Retention;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.tools.StoreDrillHost.Start;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.multipaxos.sql.shell;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.machine.SqlCodec;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Sessions;
@@ -97,9 +97,9 @@ public final class SqlCommand implements Callable<Integer> {
         }
         String[] addresses = servers.strip().split("\\s*,\\s*", -1);
         Tls tls = tlsOptions.tls();
-        PaxosClient.Builder<Request, Answer> settings =
-                PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS).servers(addresses);
-        try (PaxosClient<Request, Answer> client = (tls == null ? settings : settings.tls(tls)).start();
+        PaxosClient.Builder<Request, Reply> settings =
+                PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS).servers(addresses);
+        try (PaxosClient<Request, Reply> client = (tls == null ? settings : settings.tls(tls)).start();
                 Shell shell = new Shell(
                         new Sessions(new RemoteEndpoint(client)),
                         csv ? RowFormat.CSV : RowFormat.TABLE,

@@ -30,7 +30,7 @@ final class HostView implements ProcessView {
     private static final int LAG_SLOTS = 100;
 
     /** What is wrong with a group on this host. The constants are ordered from most to least severe. */
-    private enum Trouble {
+    private enum Problem {
         STOPPED,
         STALLED,
         LEADERLESS,
@@ -40,13 +40,13 @@ final class HostView implements ProcessView {
         NONE
     }
 
-    private record Row(GroupStatus group, Trouble trouble, boolean hasAllReplicas) {}
+    private record Row(GroupStatus group, Problem problem, boolean hasAllReplicas) {}
 
     private record Survey(HostStatus status, List<Row> rows, long atNanos) {}
 
-    private static final Comparator<Row> ORDER = Comparator.comparing(Row::trouble)
+    private static final Comparator<Row> ORDER = Comparator.comparing(Row::problem)
             .thenComparingLong(
-                    row -> row.trouble() == Trouble.LAGGING ? -row.group().behindSlots() : 0)
+                    row -> row.problem() == Problem.LAGGING ? -row.group().behindSlots() : 0)
             .thenComparing(Row::hasAllReplicas)
             .thenComparingLong(row -> -row.group().slotsPerSecond());
 
@@ -77,7 +77,7 @@ final class HostView implements ProcessView {
             List<Integer> unreachable = status.unreachable();
             List<Row> rows = host.groups().stream()
                     .map(group ->
-                            new Row(group, trouble(group, lagging), Collections.disjoint(group.hosts(), unreachable)))
+                            new Row(group, problem(group, lagging), Collections.disjoint(group.hosts(), unreachable)))
                     .sorted(ORDER)
                     .toList();
             last = new Survey(status, rows, System.nanoTime());
@@ -85,19 +85,19 @@ final class HostView implements ProcessView {
         return last;
     }
 
-    private static Trouble trouble(GroupStatus group, List<String> lagging) {
+    private static Problem problem(GroupStatus group, List<String> lagging) {
         if (group.state() == GroupStatus.State.STOPPED) {
-            return Trouble.STOPPED;
+            return Problem.STOPPED;
         } else if (group.executing().toSeconds() > 0) {
-            return Trouble.STALLED;
+            return Problem.STALLED;
         } else if (group.leaderless().toSeconds() > 0) {
-            return Trouble.LEADERLESS;
+            return Problem.LEADERLESS;
         } else if (group.behindSlots() >= LAG_SLOTS || lagging.contains(group.name())) {
-            return Trouble.LAGGING;
+            return Problem.LAGGING;
         } else if (group.moving()) {
-            return Trouble.MOVING;
+            return Problem.MOVING;
         }
-        return group.state() == GroupStatus.State.OPENING ? Trouble.OPENING : Trouble.NONE;
+        return group.state() == GroupStatus.State.OPENING ? Problem.OPENING : Problem.NONE;
     }
 
     @Override
@@ -147,7 +147,7 @@ final class HostView implements ProcessView {
         fields.put("name", group.name());
         fields.put("type", group.type());
         fields.put("state", group.state());
-        fields.put("trouble", row.trouble());
+        fields.put("trouble", row.problem());
         fields.put("hosts", group.hosts());
         fields.put("leader", group.leader());
         fields.put("chosenUpTo", group.chosenUpTo());

@@ -21,12 +21,12 @@ final class OtherPages {
      * The result of a request to one page.
      *
      * @param page the page's address; empty for this page's own node
-     * @param said the body of the response; empty if the request failed
+     * @param body the body of the response; empty if the request failed
      * @param problem the reason why the request failed
      */
-    record MemberPageResponse(String page, String said, String problem) {
+    record MemberPageResponse(String page, String body, String problem) {
         Map<String, Object> fields() {
-            return Map.of("page", page, "said", said, "problem", problem);
+            return Map.of("page", page, "said", body, "problem", problem);
         }
     }
 

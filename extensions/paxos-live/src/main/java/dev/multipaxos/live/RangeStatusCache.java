@@ -32,7 +32,7 @@ final class RangeStatusCache implements AutoCloseable {
     private long rangesNanos; // when the cached status was requested
     private String problem = ""; // why the last query failed
     private @Nullable Thread refreshThread;
-    private long askedNanos;
+    private long requestedNanos;
     private long endedNanos;
     private boolean closed;
 
@@ -49,7 +49,7 @@ final class RangeStatusCache implements AutoCloseable {
             if (now - endedNanos > UNWATCHED_NANOS) {
                 rates.reset();
             }
-            askedNanos = now;
+            requestedNanos = now;
             Thread thread = new Thread(this::queryStatus, "paxos-live-ranges");
             thread.setDaemon(true);
             thread.start();
@@ -61,14 +61,14 @@ final class RangeStatusCache implements AutoCloseable {
                 "ageMillis",
                 ranges.isEmpty() ? 0 : TimeUnit.NANOSECONDS.toMillis(now - rangesNanos),
                 "waitingMillis",
-                refreshThread == null ? 0 : TimeUnit.NANOSECONDS.toMillis(now - askedNanos),
+                refreshThread == null ? 0 : TimeUnit.NANOSECONDS.toMillis(now - requestedNanos),
                 "problem",
                 problem);
     }
 
     private void queryStatus() {
         try {
-            answered(status.get());
+            onResponse(status.get());
         } catch (RuntimeException e) {
             LOG.debug("failed to list the ranges", e);
             failed(e);
@@ -80,12 +80,12 @@ final class RangeStatusCache implements AutoCloseable {
      * That is accurate even for a slow query: the responsive ranges answer at once, and the rest of the time is spent
      * waiting for the unresponsive ones.
      */
-    private synchronized void answered(List<RangeStatus> answer) {
-        Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
-        ranges = answer.stream()
+    private synchronized void onResponse(List<RangeStatus> response) {
+        Map<Integer, Double> perSecond = rates.next(response, requestedNanos);
+        ranges = response.stream()
                 .map(range -> fields(range, perSecond.get(range.range())))
                 .toList();
-        rangesNanos = askedNanos;
+        rangesNanos = requestedNanos;
         problem = "";
         ended();
     }

@@ -23,10 +23,10 @@ final class VerdictReport {
             try {
                 if (!response.problem().isEmpty()) {
                     failures.add(response.page() + ": " + response.problem());
-                } else if (StatusText.isHost(response.said())) {
-                    hosts.add(StatusText.readHost(response.said()));
+                } else if (StatusText.isHost(response.body())) {
+                    hosts.add(StatusText.readHost(response.body()));
                 } else {
-                    nodes.add(StatusText.read(response.said()));
+                    nodes.add(StatusText.read(response.body()));
                 }
             } catch (IllegalArgumentException e) {
                 failures.add(response.page() + ": not a live page");

@@ -27,11 +27,11 @@ final class HolderWatch implements Watch {
 
     static Watch start(GroupChannel channel, String name, Consumer<LockReply> listener) {
         HolderWatch watch = new HolderWatch(channel, name, listener);
-        watch.ask(UNKNOWN);
+        watch.poll(UNKNOWN);
         return watch;
     }
 
-    private void ask(long token) {
+    private void poll(long token) {
         if (ended.isDone()) {
             return;
         }
@@ -42,7 +42,7 @@ final class HolderWatch implements Watch {
                 onHolder(token, holder);
             } else if (LockChannel.isTransient(failure)) {
                 CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-                        .execute(() -> ask(token));
+                        .execute(() -> poll(token));
             } else {
                 ended.completeExceptionally(LockChannel.cause(failure));
             }
@@ -54,7 +54,7 @@ final class HolderWatch implements Watch {
             if (holder.token() != token && !ended.isDone()) {
                 listener.accept(holder);
             }
-            ask(holder.token());
+            poll(holder.token());
         } catch (Throwable thrown) {
             ended.completeExceptionally(thrown);
         }

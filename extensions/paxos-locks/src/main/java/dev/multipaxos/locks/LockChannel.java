@@ -46,11 +46,11 @@ abstract class LockChannel {
      * Cleans up abandoned locks. Picks random locks and removes their timed-out holders, until it picks a lock whose
      * holder has not timed out, or no lock is left.
      */
-    final CompletableFuture<LockReply> sweep() {
+    final CompletableFuture<LockReply> removeAbandoned() {
         return send(LockRequest.of(Kind.SAMPLE, ThreadLocalRandom.current().nextLong()))
                 .thenCompose(first -> first.number() == 0
                         ? CompletableFuture.completedFuture(first)
-                        : expire(first).thenCompose(next -> sweep()));
+                        : expire(first).thenCompose(next -> removeAbandoned()));
     }
 
     private CompletableFuture<LockReply> expire(LockReply first) {

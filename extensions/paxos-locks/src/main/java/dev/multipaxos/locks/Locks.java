@@ -50,7 +50,7 @@ public final class Locks implements AutoCloseable {
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private final Object monitor = new Object(); // Guards additions to the sets, and the following fields.
     private boolean closed;
-    private long sweepNanos;
+    private long cleanupNanos;
 
     private Locks(Builder settings) {
         channel = settings.channel;
@@ -59,7 +59,7 @@ public final class Locks implements AutoCloseable {
         session = new LockSession(settings.clock, settings.sessionTimeout);
         guard = new StartupGuard(
                 channel, session, Objects.requireNonNullElse(settings.startupDelay, settings.sessionTimeout));
-        sweepNanos = session.nowNanos();
+        cleanupNanos = session.nowNanos();
     }
 
     /**
@@ -148,9 +148,9 @@ public final class Locks implements AutoCloseable {
             ClaimHandle claim = new ClaimHandle(channel, session, name, owner);
             claims.add(claim);
             claim.removed.thenRun(() -> claims.remove(claim));
-            if (session.nowNanos() - sweepNanos >= 0) {
-                sweepNanos = session.nowNanos() + session.timeout().toNanos();
-                channel.sweep();
+            if (session.nowNanos() - cleanupNanos >= 0) {
+                cleanupNanos = session.nowNanos() + session.timeout().toNanos();
+                channel.removeAbandoned();
             }
             return new Acquisition(channel, session, guard, claim, timeoutNanos);
         }

@@ -74,8 +74,8 @@ class MetricsPageTest {
     @Test
     void the_page_lists_every_event_of_the_flight_recorder_with_its_fields() throws Exception {
         List<String> events = new ArrayList<>();
-        for (Class<?> nested :
-                Class.forName("dev.multipaxos.runtime.monitoring.FlightEvents").getDeclaredClasses()) {
+        for (Class<?> nested : Class.forName("dev.multipaxos.runtime.monitoring.JfrEventRecorder")
+                .getDeclaredClasses()) {
             if (!Modifier.isAbstract(nested.getModifiers())) {
                 EventType type = EventType.getEventType(nested.asSubclass(Event.class));
                 String fields = type.getFields().stream()

@@ -29,7 +29,7 @@ final class Chrony implements IntervalClock {
     private static final Logger LOG = LoggerFactory.getLogger(Chrony.class);
 
     private static final long RENEW_NANOS = 1_000_000_000;
-    private static final int ANSWER_SECONDS = 5;
+    private static final int TIMEOUT_SECONDS = 5;
 
     /** The inverse of the assumed drift rate: the bound grows by 1 ns every 5,000 ns, or 200 µs per second. */
     private static final int DRIFT = 5_000;
@@ -77,7 +77,7 @@ final class Chrony implements IntervalClock {
             return new Leap(wall.minus(LEAP_MARGIN).truncatedTo(ChronoUnit.DAYS).plus(1, ChronoUnit.DAYS), step);
         }
 
-        boolean mayHaveBegun(Instant wall) {
+        boolean mayHaveStarted(Instant wall) {
             return !wall.isBefore(midnight.minus(LEAP_MARGIN));
         }
 
@@ -86,7 +86,7 @@ final class Chrony implements IntervalClock {
          * that margin too, because the clock then repeats the last second of the day.
          */
         boolean mayBeInProgress(Instant wall) {
-            return mayHaveBegun(wall) && wall.isBefore(midnight);
+            return mayHaveStarted(wall) && wall.isBefore(midnight);
         }
 
         /**
@@ -131,7 +131,7 @@ final class Chrony implements IntervalClock {
         long passed = nanos - last.nanos();
         Duration stepped = Duration.between(last.wall(), now).minusNanos(passed);
         Leap leap = last.leap();
-        Duration error = leap != null && leap.mayHaveBegun(now) ? leap.error(stepped) : stepped.abs();
+        Duration error = leap != null && leap.mayHaveStarted(now) ? leap.error(stepped) : stepped.abs();
         Duration bound = error.plusNanos(last.boundNanos() + passed / DRIFT);
         if (bound.compareTo(BOUND_MAX) > 0) {
             throw new RangesException.WrongClock("the clock may be off by " + bound.toMillis()
@@ -185,8 +185,8 @@ final class Chrony implements IntervalClock {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             try (InputStream output = process.getInputStream()) {
-                if (!process.waitFor(ANSWER_SECONDS, TimeUnit.SECONDS)) {
-                    throw new IOException("timed out after " + ANSWER_SECONDS + " s");
+                if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                    throw new IOException("timed out after " + TIMEOUT_SECONDS + " s");
                 }
                 return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
             } finally {

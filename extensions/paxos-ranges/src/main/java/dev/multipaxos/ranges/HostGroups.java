@@ -6,9 +6,9 @@ import dev.multipaxos.ranges.client.BatchingGroups;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.transport.netty.HostClient;
@@ -70,17 +70,17 @@ final class HostGroups implements Groups, AutoCloseable {
                 .build();
     }
 
-    private HostClient.Group<Request, Answer> group(int group) {
-        return hosts.group(GroupNames.of(group), Messages.REQUESTS, Messages.ANSWERS);
+    private HostClient.Group<Request, Response> group(int group) {
+        return hosts.group(GroupNames.of(group), Messages.REQUESTS, Messages.RESPONSES);
     }
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         return group(group).propose(command);
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Reach reach, Request query) {
         return switch (reach) {
             case LINEARIZABLE -> group(group).read(Consistency.LINEARIZABLE, query);
             case LEADER -> group(group).read(Consistency.LOCAL, query);

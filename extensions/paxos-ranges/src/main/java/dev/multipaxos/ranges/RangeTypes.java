@@ -8,8 +8,8 @@ import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
 import dev.multipaxos.ranges.machine.ReplicaHost;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.upkeep.HeapGuard;
 import dev.multipaxos.ranges.upkeep.HeapRanges;
 import dev.multipaxos.ranges.upkeep.Hosting;
@@ -32,8 +32,8 @@ final class RangeTypes {
 
     private static final long PIN_BYTES_ON_DISK = 4L << 30;
 
-    final GroupType<DirectoryMachine, Request, Answer> directory;
-    final GroupType<?, Request, Answer> ranges;
+    final GroupType<DirectoryMachine, Request, Response> directory;
+    final GroupType<?, Request, Response> ranges;
     private final int replicas; // 0 selects the host's default
     private final long heapBytes;
     private final HeapGuard heapGuard;
@@ -57,16 +57,16 @@ final class RangeTypes {
                         GroupNames.DIRECTORY_TYPE,
                         name -> new DirectoryMachine(() -> HostGroups.reading(clock), this::allReadFormat2),
                         Messages.REQUESTS,
-                        Messages.ANSWERS)
+                        Messages.RESPONSES)
                 .withFeatureLevel(Messages.FORMAT_2_LEVEL);
         this.onDisk = store == null ? null : new DiskRanges(store, heapBytes, this::hostOf);
         this.ranges = onDisk != null
-                ? GroupType.stored(GroupNames.RANGE_TYPE, onDisk, Messages.REQUESTS, Messages.ANSWERS)
+                ? GroupType.stored(GroupNames.RANGE_TYPE, onDisk, Messages.REQUESTS, Messages.RESPONSES)
                 : GroupType.of(
                         GroupNames.RANGE_TYPE,
                         new HeapRanges(heapGuard, name -> new RangeMachine(name, hostOf(name))),
                         Messages.REQUESTS,
-                        Messages.ANSWERS);
+                        Messages.RESPONSES);
     }
 
     private boolean allReadFormat2() {
@@ -131,7 +131,7 @@ final class RangeTypes {
 
             @Override
             public CompletableFuture<?> create(int group) {
-                GroupType<?, Request, Answer> type = group == GroupNames.DIRECTORY ? directory : ranges;
+                GroupType<?, Request, Response> type = group == GroupNames.DIRECTORY ? directory : ranges;
                 String name = GroupNames.of(group);
                 return replicas == 0 ? host.create(type, name) : host.create(type, name, replicas);
             }

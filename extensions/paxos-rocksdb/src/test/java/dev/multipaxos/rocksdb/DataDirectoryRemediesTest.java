@@ -8,8 +8,8 @@ import static dev.multipaxos.rocksdb.Machine.Kind.HOST;
 import static dev.multipaxos.rocksdb.Machine.Kind.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.rocksdb.Machine.Kind;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SystemTools;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.Directories;
 import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.File;

@@ -3,8 +3,8 @@ package dev.multipaxos.rocksdb;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.rocksdb.Machine.Kind;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

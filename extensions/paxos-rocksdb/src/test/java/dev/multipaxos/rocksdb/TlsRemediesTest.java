@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.Directories;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,10 +12,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SmallFileSystem;
 import dev.multipaxos.rocksdb.Machine.Kind;
+import dev.multipaxos.util.Directories;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

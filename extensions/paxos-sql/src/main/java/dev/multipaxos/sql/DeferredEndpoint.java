@@ -2,12 +2,12 @@ package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Futures;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -4,7 +4,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.certified.CertifiedClient;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.machine.SqlCodec;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * block until they have a result.
  */
 public final class SqlClient implements AutoCloseable {
-    private final PaxosClient<Request, Answer> client;
+    private final PaxosClient<Request, Reply> client;
     private final Sessions sessions;
     private final CertifiedClient certified;
 
-    private SqlClient(PaxosClient<Request, Answer> client) {
+    private SqlClient(PaxosClient<Request, Reply> client) {
         this.client = client;
         this.sessions = new Sessions(new RemoteEndpoint(client));
         this.certified = new CertifiedClient(client);
@@ -54,7 +54,7 @@ public final class SqlClient implements AutoCloseable {
      * @throws dev.multipaxos.PaxosException.InvalidConfiguration if a setting is invalid
      */
     public static SqlClient connect(Consumer<PaxosClient.Builder<?, ?>> settings) {
-        PaxosClient.Builder<Request, Answer> builder = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS);
+        PaxosClient.Builder<Request, Reply> builder = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS);
         settings.accept(builder);
         return new SqlClient(builder.start());
     }

@@ -11,7 +11,7 @@ import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.NodeCluster;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.machine.SqlStateMachine;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.session.Futures;
 import dev.multipaxos.sql.session.Sessions;
@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
  * dev.multipaxos.PaxosException}, which indicates whether the transaction may have taken effect.
  */
 public final class SqlDatabase implements AutoCloseable {
-    private final PaxosNode<Request, Answer> node;
+    private final PaxosNode<Request, Reply> node;
     private final SqlStateMachine machine;
     private final DeferredEndpoint endpoint;
     private final Sessions sessions;
     private final Transactions transactions;
 
-    private SqlDatabase(PaxosNode<Request, Answer> node, SqlStateMachine machine) {
+    private SqlDatabase(PaxosNode<Request, Reply> node, SqlStateMachine machine) {
         this.node = node;
         this.machine = machine;
         this.endpoint = new DeferredEndpoint(node, () -> machine.start(new NodeCluster(node, machine.link())));
@@ -101,7 +101,7 @@ public final class SqlDatabase implements AutoCloseable {
             try {
                 return query.run(connection);
             } catch (SQLException e) {
-                throw new SqlException.Failed(opening.says(e), e);
+                throw new SqlException.Failed(opening.errorMessage(e), e);
             }
         } catch (SqlFailure e) {
             throw Conversions.exception(e.failure());
@@ -259,7 +259,7 @@ public final class SqlDatabase implements AutoCloseable {
     /** Configures a member. Either {@link #member} or {@link #join} is required. */
     public static final class Builder {
         private final SqlStateMachine machine;
-        private final PaxosNode.Builder<Request, Answer> node;
+        private final PaxosNode.Builder<Request, Reply> node;
         private Timeouts timeouts = Timeouts.DEFAULTS;
         private final Path directory;
         private boolean started;
@@ -267,7 +267,7 @@ public final class SqlDatabase implements AutoCloseable {
         private Builder(Path directory) {
             this.directory = directory;
             this.machine = new SqlStateMachine(directory.resolve("sql"));
-            this.node = PaxosNode.builder(machine, SqlCodec.REQUESTS, SqlCodec.ANSWERS)
+            this.node = PaxosNode.builder(machine, SqlCodec.REQUESTS, SqlCodec.RESULTS)
                     .storage(FileStorage.at(directory.resolve("log")))
                     .transport(NettyTransport.tcp());
         }
@@ -275,11 +275,11 @@ public final class SqlDatabase implements AutoCloseable {
         /**
          * Configures this node as an initial member, like {@link PaxosNode.Builder#member}.
          * @param id this member's id
-         * @param founders all initial members, including this one; every initial member must pass the same value
+         * @param initialMembers all initial members, including this one; every initial member must pass the same value
          * @return this
          */
-        public Builder member(int id, Membership founders) {
-            node.member(id, founders);
+        public Builder member(int id, Membership initialMembers) {
+            node.member(id, initialMembers);
             return this;
         }
 

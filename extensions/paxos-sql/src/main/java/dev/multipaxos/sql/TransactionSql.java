@@ -17,7 +17,7 @@ final class TransactionSql implements Sql {
     private final Thread thread = Thread.currentThread();
     private final Function<Statement, Result> execute;
     private final Consumer<String> relyOn;
-    private boolean over;
+    private boolean ended;
     private @Nullable Failure fatal; // why the transaction cannot commit
 
     /**
@@ -37,7 +37,7 @@ final class TransactionSql implements Sql {
             checkNoFailure("commit because a statement failed: ");
             return result;
         } finally {
-            over = true;
+            ended = true;
         }
     }
 
@@ -106,9 +106,9 @@ final class TransactionSql implements Sql {
     }
 
     private void check() {
-        if (over || !Thread.currentThread().equals(thread)) {
+        if (ended || !Thread.currentThread().equals(thread)) {
             throw new IllegalStateException(
-                    "this Sql belongs to a transaction that " + (over ? "has ended" : "runs on another thread")
+                    "this Sql belongs to a transaction that " + (ended ? "has ended" : "runs on another thread")
                             + ": use it only inside the function that it was given to");
         }
         checkNoFailure("continue because an earlier statement failed: ");

@@ -7,8 +7,8 @@ import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.certified.TransactionRetry;
 import dev.multipaxos.sql.machine.SqlStateMachine;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 final class Transactions {
     private static final int ATTEMPTS_MAX = 50;
 
-    private final PaxosNode<Request, Answer> node;
+    private final PaxosNode<Request, Reply> node;
     private final SqlStateMachine machine;
     private final Sessions sessions;
     private final TransactionRetry certification = new TransactionRetry();
     private final LongAdder conflicts = new LongAdder();
     private final Set<Thread> running = ConcurrentHashMap.newKeySet();
 
-    Transactions(PaxosNode<Request, Answer> node, SqlStateMachine machine, Sessions sessions) {
+    Transactions(PaxosNode<Request, Reply> node, SqlStateMachine machine, Sessions sessions) {
         this.node = node;
         this.machine = machine;
         this.sessions = sessions;
@@ -131,7 +131,8 @@ final class Transactions {
      * null if that format is not in use.
      */
     private <T extends @Nullable Object> @Nullable Rehearsed<T> runCertified(SqlTransaction<T, ?> transaction) {
-        CertifiedDatabase.Work<T> work = trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction);
+        CertifiedDatabase.Work<T> work =
+                speculative -> new TransactionSql(speculative::execute, speculative::relyOn).run(transaction);
         Supplier<TransactionRetry.Attempt<Optional<Rehearsed<T>>>> attempt = () -> {
             Rehearsed<T> rehearsed = machine.rehearse(work);
             return new TransactionRetry.Attempt<>(

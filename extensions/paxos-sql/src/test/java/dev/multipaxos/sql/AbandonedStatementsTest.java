@@ -2,12 +2,12 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.util.RetryGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.sql.certified.MigrateCommands;
 import dev.multipaxos.sql.machine.SqlCodec;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.Step;
@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
  * Generates commands of format 1 (the older protocol), which list the changed rows with digests of their previous
  * content. Some commands match the current rows, and others cause conflicts.
  */
-class CertifiedWorkload implements Workload<Request, Answer>, SteppedMachine.Observer {
+class CertifiedWorkload implements Workload<Request, Reply>, SteppedMachine.Observer {
     static final int KEYS = 4;
     static final int VALUES = 3;
 
@@ -41,12 +41,12 @@ class CertifiedWorkload implements Workload<Request, Answer>, SteppedMachine.Obs
     }
 
     @Override
-    public StateMachine<Request, Answer> stateMachine(Place place) {
+    public StateMachine<Request, Reply> stateMachine(Place place) {
         return new SteppedMachine(place.directory(), this);
     }
 
     @Override
-    public StateMachine<Request, Answer> stateMachine() {
+    public StateMachine<Request, Reply> stateMachine() {
         throw new UnsupportedOperationException("the state machine needs a Place for its files");
     }
 
@@ -56,8 +56,8 @@ class CertifiedWorkload implements Workload<Request, Answer>, SteppedMachine.Obs
     }
 
     @Override
-    public Codec<Answer> answers() {
-        return SqlCodec.ANSWERS;
+    public Codec<Reply> answers() {
+        return SqlCodec.RESULTS;
     }
 
     @Override

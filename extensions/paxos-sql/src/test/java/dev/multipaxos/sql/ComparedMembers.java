@@ -64,7 +64,7 @@ final class ComparedMembers implements AutoCloseable {
         try (Prepared prepared = new Prepared(plain, sql)) {
             prepared.run(statement.getArgumentsList());
         } catch (SQLException e) {
-            expected = Connections.saysBriefly(e);
+            expected = Connections.briefMessage(e);
         }
         String found = null;
         try (Session session = leader.sessions().open()) {

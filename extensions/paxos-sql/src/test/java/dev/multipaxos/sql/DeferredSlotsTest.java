@@ -9,8 +9,8 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
@@ -137,7 +137,7 @@ class DeferredSlotsTest {
         try (database) {
             database.migrate("1", "CREATE TABLE t(v); INSERT INTO t VALUES('committed')");
             @SuppressWarnings("unchecked") // These are the node's types.
-            PaxosNode<Request, Answer> node = (PaxosNode<Request, Answer>) database.node();
+            PaxosNode<Request, Reply> node = (PaxosNode<Request, Reply>) database.node();
             assertThatThrownBy(() -> database.transact(sql -> {
                         sql.update("INSERT INTO t VALUES('never committed')");
                         long deferred = node.propose(LocalMember.UPGRADE).get().getCommitted();

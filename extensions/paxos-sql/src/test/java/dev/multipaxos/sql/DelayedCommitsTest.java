@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.store.Readers;
@@ -182,7 +182,7 @@ class DelayedCommitsTest {
         malformed.setEffects(malformed.getEffects().concat(ByteString.copyFrom(new byte[] {0})));
         log.add(List.of(Request.newBuilder().setBatch(malformed).build(), chunkOnLastBatch()));
 
-        assertThat(follower.catchUp()).extracting(Answer::hasRefused).containsExactly(true, false);
+        assertThat(follower.catchUp()).extracting(Reply::hasRefused).containsExactly(true, false);
         assertThat(follower.query("SELECT * FROM t")).hasSize(2);
         insert(1);
         assertThat(follower.query("SELECT * FROM t")).hasSize(3);

@@ -3,7 +3,7 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -234,9 +234,9 @@ class FormatUpgradeTest {
                 LocalMember.UPGRADE));
         Request inNextSlot = insertion("later");
 
-        List<Answer> answers = original.catchUp();
+        List<Reply> answers = original.catchUp();
 
-        assertThat(answers).map(Answer::hasCommitted).containsExactly(true, true, true, false, false, true);
+        assertThat(answers).map(Reply::hasCommitted).containsExactly(true, true, true, false, false, true);
         assertThat(restored.catchUp()).isEqualTo(answers);
         assertThat(original.append(inNextSlot).hasConflict()).isTrue();
         restored.close();
@@ -271,7 +271,7 @@ class FormatUpgradeTest {
     }
 
     private void write(String... statements) {
-        Answer answer = original.transactInFormat1(sql -> {
+        Reply answer = original.transactInFormat1(sql -> {
             List.of(statements).forEach(sql::update);
             return true;
         });

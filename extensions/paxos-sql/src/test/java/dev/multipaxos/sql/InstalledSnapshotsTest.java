@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -48,7 +48,7 @@ class InstalledSnapshotsTest {
     }
 
     /** Executes a command on both members. */
-    private List<Answer> answers(Rehearsed<?> rehearsed) {
+    private List<Reply> answers(Rehearsed<?> rehearsed) {
         log.add(List.of(Request.newBuilder().setCommit(rehearsed.commit()).build()));
         return List.of(one.catchUp().get(0), other.catchUp().get(0));
     }
@@ -91,7 +91,7 @@ class InstalledSnapshotsTest {
         Rehearsed<Long> late = one.rehearse(sql -> sql.update("INSERT INTO u VALUES(2, 1, 1, 1)"));
         one.transactInFormat1(sql -> sql.update("INSERT INTO u VALUES(1, 1, 1, 1)"));
         other.install(one);
-        List<Answer> answers = answers(late);
+        List<Reply> answers = answers(late);
         assertThat(answers.get(0).getRefused()).contains("UNIQUE constraint failed");
         assertThat(answers.get(1)).isEqualTo(answers.get(0));
     }

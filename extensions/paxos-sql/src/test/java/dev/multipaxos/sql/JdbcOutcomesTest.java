@@ -5,7 +5,6 @@ import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
@@ -13,6 +12,7 @@ import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.util.RetryGuard;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.effects.EffectApplier;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.store.CrashPoints;
@@ -115,7 +115,7 @@ class LocalFailuresTest {
     void an_invalid_batch_is_refused_on_the_same_sqlite_version(@TempDir Path directory) throws IOException {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", TABLE);
-            Answer answer =
+            Reply answer =
                     member.append(Request.newBuilder().setBatch(unknownSyntax()).build());
             assertThat(answer.getRefused()).contains("syntax error");
             assertThat(member.query("SELECT * FROM sqlite_schema WHERE name = 'i'"))
@@ -129,7 +129,7 @@ class LocalFailuresTest {
             throws IOException {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", TABLE);
-            Answer answer = member.append(Request.newBuilder()
+            Reply answer = member.append(Request.newBuilder()
                     .setBatch(batchWith("CREATE INDEX j ON t(novel(v))"))
                     .build());
             assertThat(answer.getRefused()).contains("no such function");
@@ -182,7 +182,7 @@ class LocalFailuresTest {
             member.migrateInFormat1("1", TABLE);
             log.add(List.of(
                     Request.newBuilder().setMigrate(rehearsed(member, "2")).build()));
-            Answer answer = member.catchUp().get(0);
+            Reply answer = member.catchUp().get(0);
             assertThat(answer.getRefused()).contains("no member has tried this migration out");
             assertThat(member.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 1)"))
                             .hasCommitted())

@@ -13,8 +13,8 @@ import dev.multipaxos.sql.certified.MigrateCommands;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.SqlStateMachine;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
@@ -77,7 +77,7 @@ public final class LocalMember implements AutoCloseable {
     private volatile boolean follows;
     private volatile ClusterDisks disks = ClusterDisks.UNKNOWN;
     private volatile int commandBytesMax = 1 << 20;
-    private volatile Function<Request, CompletableFuture<Answer>> proposer = this::propose;
+    private volatile Function<Request, CompletableFuture<Reply>> proposer = this::propose;
     private volatile @Nullable Throwable stopped; // why applying a proposed command failed
 
     /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
@@ -138,8 +138,8 @@ public final class LocalMember implements AutoCloseable {
     // ---- the log
 
     /** Applies the log up to a slot and returns the results of that slot. */
-    public synchronized List<Answer> executeUpTo(long last) {
-        List<Answer> answers = List.of();
+    public synchronized List<Reply> executeUpTo(long last) {
+        List<Reply> answers = List.of();
         while (slot < last) {
             long next = slot + 1;
             List<Request> commands;
@@ -159,12 +159,12 @@ public final class LocalMember implements AutoCloseable {
         return List.of(new Entry(Bytes.utf8("last"), Bytes.utf8("slot " + slot)));
     }
 
-    public List<Answer> catchUp() {
+    public List<Reply> catchUp() {
         return executeUpTo(log.size());
     }
 
     /** Appends a slot with one command, applies the log up to it, and returns the command's result. */
-    public synchronized Answer append(Request command) {
+    public synchronized Reply append(Request command) {
         int last;
         synchronized (log) {
             log.add(List.of(command));
@@ -229,12 +229,12 @@ public final class LocalMember implements AutoCloseable {
     }
 
     /** Sends this member's proposals to a function instead of to {@link #propose}. The function must not block. */
-    public void setProposer(Function<Request, CompletableFuture<Answer>> proposer) {
+    public void setProposer(Function<Request, CompletableFuture<Reply>> proposer) {
         this.proposer = proposer;
     }
 
     /** Like {@link #append}, but on another thread. */
-    public CompletableFuture<Answer> propose(Request command) {
+    public CompletableFuture<Reply> propose(Request command) {
         return onApplyThread(() -> {
             try {
                 return append(command);
@@ -309,14 +309,14 @@ public final class LocalMember implements AutoCloseable {
      * Runs a transaction speculatively, and appends the resulting command. Returns an empty result if it made no
      * writes.
      */
-    public Answer transactInFormat1(SqlTransaction<?, ?> transaction) {
+    public Reply transactInFormat1(SqlTransaction<?, ?> transaction) {
         Rehearsed<?> rehearsed = rehearse(transaction);
         if (rehearsed.thrown() instanceof RuntimeException known) {
             throw known;
         } else if (rehearsed.thrown() != null) {
             throw new AssertionError(rehearsed.thrown());
         } else if (rehearsed.commit() == null) {
-            return Answer.getDefaultInstance();
+            return Reply.getDefaultInstance();
         }
         return append(Request.newBuilder().setCommit(rehearsed.commit()).build());
     }
@@ -331,7 +331,7 @@ public final class LocalMember implements AutoCloseable {
     }
 
     /** Builds a migration and appends it. */
-    public Answer migrateInFormat1(String id, String... scripts) {
+    public Reply migrateInFormat1(String id, String... scripts) {
         return append(
                 Request.newBuilder().setMigrate(migrationInFormat1(id, scripts)).build());
     }
@@ -358,14 +358,14 @@ public final class LocalMember implements AutoCloseable {
         }
     }
 
-    private final class FakeCluster implements Cluster, ServiceLink<Request, Answer> {
+    private final class FakeCluster implements Cluster, ServiceLink<Request, Reply> {
         @Override
-        public ServiceLink<Request, Answer> link() {
+        public ServiceLink<Request, Reply> link() {
             return this;
         }
 
         @Override
-        public CompletableFuture<Answer> propose(Request command, Duration deadline) {
+        public CompletableFuture<Reply> propose(Request command, Duration deadline) {
             return proposer.apply(command);
         }
 
@@ -384,7 +384,7 @@ public final class LocalMember implements AutoCloseable {
          * this method is called only on a member that has stopped.
          */
         @Override
-        public CompletableFuture<Answer> callLeader(Request request, Duration deadline) {
+        public CompletableFuture<Reply> callLeader(Request request, Duration deadline) {
             throw new IllegalStateException("the member has stopped", stopped);
         }
 

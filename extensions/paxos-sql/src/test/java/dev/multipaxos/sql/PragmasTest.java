@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.text.Pragmas;
+import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

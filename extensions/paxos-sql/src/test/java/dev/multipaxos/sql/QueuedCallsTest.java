@@ -8,9 +8,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.sql.leader.Timeouts;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
@@ -48,10 +48,10 @@ class QueuedCallsTest {
             .toByteString();
 
     /** A request on a connection that ends when {@code disconnected} completes. */
-    private record Exchange(CompletableFuture<Void> disconnected, CompletableFuture<Answer> answer)
-            implements RequestService.Responder<Answer> {
+    private record Exchange(CompletableFuture<Void> disconnected, CompletableFuture<Reply> answer)
+            implements RequestService.Responder<Reply> {
         @Override
-        public void respond(Answer response) {
+        public void respond(Reply response) {
             answer.complete(response);
         }
 
@@ -80,7 +80,7 @@ class QueuedCallsTest {
         member.close();
     }
 
-    private synchronized CompletableFuture<Answer> send(Request request, CompletableFuture<Void> disconnected) {
+    private synchronized CompletableFuture<Reply> send(Request request, CompletableFuture<Void> disconnected) {
         Exchange exchange = new Exchange(disconnected, new CompletableFuture<>());
         member.machine().serve(request, exchange);
         return exchange.answer();
@@ -89,8 +89,8 @@ class QueuedCallsTest {
     /** {@return the immediate response to a call, or else PENDING} The call's connection then closes. */
     private CallResponse sendAndDisconnect(Call.Builder call) {
         CompletableFuture<Void> disconnected = new CompletableFuture<>();
-        Answer answer =
-                send(Request.newBuilder().setCall(call).build(), disconnected).getNow(Answer.getDefaultInstance());
+        Reply answer =
+                send(Request.newBuilder().setCall(call).build(), disconnected).getNow(Reply.getDefaultInstance());
         disconnected.complete(null);
         return answer.getCall();
     }
@@ -127,7 +127,7 @@ class QueuedCallsTest {
     @ValueSource(booleans = {false, true})
     void a_write_that_times_out_behind_a_stalled_batch_had_no_effect(boolean isRemote) {
         CompletableFuture<Request> proposed = new CompletableFuture<>();
-        CompletableFuture<Answer> stalled = new CompletableFuture<>();
+        CompletableFuture<Reply> stalled = new CompletableFuture<>();
         member.setProposer(command -> {
             proposed.complete(command);
             return stalled;

@@ -2,7 +2,7 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -170,7 +170,7 @@ class RandomValuesTest {
                 @Nullable
                 Object[] arguments = statement.subList(1, statement.size()).toArray();
                 try {
-                    Answer answer = one.transactInFormat1(run -> run.update(sql, arguments));
+                    Reply answer = one.transactInFormat1(run -> run.update(sql, arguments));
                     assertThat(answer.getConflict() + answer.getRefused())
                             .as("%s", statement)
                             .isEmpty();

@@ -5,7 +5,6 @@ import static dev.multipaxos.sql.JdbcCluster.query;
 import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Read;
@@ -15,6 +14,7 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

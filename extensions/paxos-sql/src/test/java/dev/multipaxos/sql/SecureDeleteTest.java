@@ -5,7 +5,6 @@ import static dev.multipaxos.sql.StoredFiles.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
@@ -15,6 +14,7 @@ import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.store.SecureDelete;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -81,7 +81,7 @@ class SqlLogicTest {
             expected = members.queryPlain(record.sql());
         } catch (SQLException e) {
             assertThatThrownBy(() -> member.query(record.sql()), "%s", at)
-                    .hasMessageStartingWith(Connections.saysBriefly(e));
+                    .hasMessageStartingWith(Connections.briefMessage(e));
             return;
         }
         List<String> found = printed(

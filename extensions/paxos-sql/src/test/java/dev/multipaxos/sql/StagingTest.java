@@ -9,11 +9,11 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.Timing;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Receipt;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -197,7 +197,7 @@ class StagingTest {
         gate.acquire();
         member.append(chunk(BASE, 7, 0, put(1, "new")));
         awaitAppliedAhead(1);
-        CompletableFuture<Answer> answer = member.propose(last);
+        CompletableFuture<Reply> answer = member.propose(last);
         assertThat(values(member)).containsExactly("old");
         gate.release();
         assertThat(answer.join().hasCommitted()).isTrue();
@@ -393,7 +393,7 @@ class StagingTest {
                             .value("SELECT batch FROM paxos_format")
                             .getInteger());
             @SuppressWarnings("unchecked") // These are the node's types.
-            PaxosNode<Request, Answer> node = (PaxosNode<Request, Answer>) first.node();
+            PaxosNode<Request, Reply> node = (PaxosNode<Request, Reply>) first.node();
             node.propose(chunk(base, 7, 0, statement(ENDLESS))).join();
 
             try (SqlClient client = SqlClient.connect(trio.addresses())) {
@@ -450,7 +450,7 @@ class StagingTest {
                 }
             } while (random.nextInt(3) == 0);
             log.add(commands);
-            assertThat(member.catchUp().stream().map(Answer::hasCommitted)).containsExactlyElementsOf(accepted);
+            assertThat(member.catchUp().stream().map(Reply::hasCommitted)).containsExactlyElementsOf(accepted);
             assertThat(values(member)).isEqualTo(expected);
             if (random.nextInt(20) == 0) {
                 member.close();

@@ -3,7 +3,7 @@ package dev.multipaxos.sql;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.sql.machine.SqlStateMachine;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
 import java.io.IOException;
@@ -16,12 +16,12 @@ import java.util.function.Consumer;
  * Wraps the state machine and triggers its checkpoints at fixed slots instead of on a timer, so that a seed always
  * produces the same run.
  */
-final class SteppedMachine implements DurableStateMachine<Request, Answer>, AutoCloseable {
+final class SteppedMachine implements DurableStateMachine<Request, Reply>, AutoCloseable {
     private static final int CHECKPOINT_SLOTS = 7;
 
     /** Observes the machines of all members. */
     interface Observer {
-        default void applied(Request command, Answer answer) {}
+        default void applied(Request command, Reply answer) {}
 
         /** Called when a machine has executed or installed a slot. */
         default void reached(long slot, SqlStateMachine machine) {}
@@ -41,14 +41,14 @@ final class SteppedMachine implements DurableStateMachine<Request, Answer>, Auto
     }
 
     @Override
-    public Answer apply(Context at, Request command) {
-        Answer answer = machine.apply(at, command);
+    public Reply apply(Context at, Request command) {
+        Reply answer = machine.apply(at, command);
         observer.applied(command, answer);
         return answer;
     }
 
     @Override
-    public Answer query(Context at, Request query) {
+    public Reply query(Context at, Request query) {
         return machine.query(at, query);
     }
 

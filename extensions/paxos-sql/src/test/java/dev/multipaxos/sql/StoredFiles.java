@@ -1,7 +1,7 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

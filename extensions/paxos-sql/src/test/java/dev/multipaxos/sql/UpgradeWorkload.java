@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.sql.machine.SqlStateMachine;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -134,7 +134,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
     }
 
     @Override
-    public void applied(Request command, Answer answer) {
+    public void applied(Request command, Reply answer) {
         if (command.hasUpgrade()) {
             upgraded = true;
         } else if (command.hasBatch()) {
@@ -151,7 +151,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
         }
     }
 
-    private void batchApplied(Batch batch, Answer answer) {
+    private void batchApplied(Batch batch, Reply answer) {
         Batch winner = appliedByBase.get(batch.getBase());
         if (answer.hasRefused()) {
             assertThat(answer.getRefused()).matches("its effects are malformed: chunk . is missing");
@@ -175,7 +175,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
         }
     }
 
-    private void chunkApplied(Chunk chunk, Answer answer) {
+    private void chunkApplied(Chunk chunk, Reply answer) {
         if (answer.hasCommitted()) {
             storedChunks.computeIfAbsent(chunk.getId(), id -> new HashSet<>()).add(chunk.getIndex());
         } else if (appliedByBase.containsKey(chunk.getBase())) {

@@ -68,7 +68,7 @@ final class LocalTransport implements Transport {
     private final TreeSet<Integer> wanted = new TreeSet<>(); // guarded by lock
     private final TreeSet<Integer> unwanted = new TreeSet<>(); // guarded by lock; to be disconnected
     private final ArrayDeque<Runnable> arrived = new ArrayDeque<>(); // guarded by lock
-    private final List<LocalQuestion> questions = new ArrayList<>(); // guarded by lock; pending requests
+    private final List<LocalRequest> requests = new ArrayList<>(); // guarded by lock; pending requests
     private final ArrayDeque<Runnable> bulk = new ArrayDeque<>(); // guarded by lock
     private volatile boolean closed; // written under lock
 
@@ -121,13 +121,13 @@ final class LocalTransport implements Transport {
 
     /** {@inheritDoc} The request succeeds or fails within 5 s. */
     @Override
-    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        LocalQuestion asked = new LocalQuestion(network, node, address, hello, joined(question, Bytes.EMPTY), answer);
+    public void ask(String address, Bytes hello, Bytes request, Answer callback) {
+        LocalRequest pending = new LocalRequest(network, node, address, hello, joined(request, Bytes.EMPTY), callback);
         synchronized (lock) {
             if (closed || receiver == null) {
                 throw new IllegalStateException("the transport of node " + node + " is not running");
             }
-            questions.add(asked);
+            requests.add(pending);
             lock.notifyAll();
         }
     }
@@ -264,7 +264,7 @@ final class LocalTransport implements Transport {
         List<Runnable> taken = new ArrayList<>();
         List<Integer> peers = new ArrayList<>();
         List<Integer> ended = new ArrayList<>();
-        List<LocalQuestion> open = new ArrayList<>();
+        List<LocalRequest> open = new ArrayList<>();
         while (true) {
             synchronized (lock) {
                 if (arrived.isEmpty() && bulk.isEmpty() && !closed) {
@@ -285,13 +285,13 @@ final class LocalTransport implements Transport {
                 peers.addAll(wanted);
                 ended.addAll(unwanted);
                 unwanted.clear();
-                open.addAll(questions);
+                open.addAll(requests);
             }
             ended.forEach(this::dropLink);
             ended.clear();
             peers.forEach(this::ensureConnected);
             peers.clear();
-            forget(open.stream().filter(LocalQuestion::poll).toList());
+            forget(open.stream().filter(LocalRequest::poll).toList());
             open.clear();
             taken.forEach(Runnable::run);
             if (!taken.isEmpty()) {
@@ -299,12 +299,12 @@ final class LocalTransport implements Transport {
             }
             taken.clear();
         }
-        questions.forEach(question -> question.fail("the transport of node " + node + " was closed"));
+        requests.forEach(request -> request.fail("the transport of node " + node + " was closed"));
     }
 
-    private void forget(List<LocalQuestion> over) {
+    private void forget(List<LocalRequest> over) {
         synchronized (lock) {
-            questions.removeAll(over);
+            requests.removeAll(over);
         }
     }
 
@@ -352,10 +352,10 @@ final class LocalTransport implements Transport {
                 return theirs;
             }
             id = theirs.node() == 0 ? id : theirs.node();
-            Bytes answer = theirs.refusal() != null
+            Bytes response = theirs.refusal() != null
                     ? theirs.answer()
                     : target.receiver().hello(0);
-            return receiver().onHello(peer, "local-" + peer, answer);
+            return receiver().onHello(peer, "local-" + peer, response);
         }
     }
 

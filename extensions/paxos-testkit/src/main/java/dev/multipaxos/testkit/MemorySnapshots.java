@@ -17,7 +17,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     private enum Kind {
         COUNTS,
-        ON_TRIAL,
+        UNVERIFIED,
         DISMISSED,
         FAILED;
 
@@ -130,7 +130,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public Writer createOnTrial(int group, long slot) throws StorageException {
-        return create(group, slot, Kind.ON_TRIAL);
+        return create(group, slot, Kind.UNVERIFIED);
     }
 
     private synchronized Writer create(int group, long slot, Kind kind) throws StorageException {
@@ -144,7 +144,7 @@ final class MemorySnapshots implements SnapshotStore {
     @Override
     public synchronized @Nullable Id onTrial(int group) throws StorageException {
         checkOpen(openCount);
-        Stored tried = newest(stored -> stored.id.group() == group && stored.kind == Kind.ON_TRIAL);
+        Stored tried = newest(stored -> stored.id.group() == group && stored.kind == Kind.UNVERIFIED);
         return tried == null || !tried.isUsable() || !isAfterAllVerified(tried) ? null : tried.id;
     }
 
@@ -168,7 +168,7 @@ final class MemorySnapshots implements SnapshotStore {
     @Override
     public synchronized boolean dismiss(Id id, boolean failed) throws StorageException {
         checkWritable(openCount);
-        Stored tried = newest(stored -> stored.id.equals(id) && stored.kind == Kind.ON_TRIAL);
+        Stored tried = newest(stored -> stored.id.equals(id) && stored.kind == Kind.UNVERIFIED);
         if (tried != null) {
             tried.kind = failed ? Kind.FAILED : Kind.DISMISSED;
         }

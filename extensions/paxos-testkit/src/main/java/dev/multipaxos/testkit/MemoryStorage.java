@@ -61,7 +61,7 @@ public final class MemoryStorage implements DurableStorage {
     private final Map<Integer, Trim> trims = new HashMap<>();
     // by group: the keepBytes that it passed to trim
     private final Map<Integer, Long> keeps = new HashMap<>();
-    private @Nullable Bytes foundingRecord;
+    private @Nullable Bytes bootstrapRecord;
     private Bytes required = Bytes.EMPTY;
     private int owner;
     private long storageId;
@@ -85,7 +85,7 @@ public final class MemoryStorage implements DurableStorage {
         MemoryStorage copy = new MemoryStorage();
         synchronized (lock) {
             fail("simulated power loss");
-            copy.foundingRecord = foundingRecord;
+            copy.bootstrapRecord = bootstrapRecord;
             copy.required = required;
             copy.owner = owner;
             copy.storageId = storageId;
@@ -188,7 +188,7 @@ public final class MemoryStorage implements DurableStorage {
     @Override
     public Bytes foundingRecord() {
         synchronized (lock) {
-            return foundingRecord == null ? Bytes.EMPTY : foundingRecord;
+            return bootstrapRecord == null ? Bytes.EMPTY : bootstrapRecord;
         }
     }
 
@@ -200,10 +200,10 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     @Override
-    public void foundAnew(Bytes foundingRecord) throws StorageException {
+    public void foundAnew(Bytes bootstrapRecord) throws StorageException {
         synchronized (lock) {
             check();
-            this.foundingRecord = foundingRecord;
+            this.bootstrapRecord = bootstrapRecord;
         }
     }
 
@@ -223,20 +223,20 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     @Override
-    public Identity open(int node, Bytes founding) throws StorageException {
+    public Identity open(int node, Bytes bootstrapRecord) throws StorageException {
         synchronized (lock) {
             if (open) {
                 throw new StorageException(Code.IN_USE, "the storage is used by node " + owner, null);
             }
-            boolean formatted = foundingRecord == null;
+            boolean formatted = this.bootstrapRecord == null;
             if (formatted) {
-                foundingRecord = founding;
+                this.bootstrapRecord = bootstrapRecord;
                 owner = node;
                 storageId = ThreadLocalRandom.current().nextLong() | 1;
             } else if (owner != node) {
                 throw new StorageException(
                         Code.FOREIGN, "the storage belongs to node " + owner + ", not to node " + node, null);
-            } else if (!Objects.equals(founding, foundingRecord)) {
+            } else if (!Objects.equals(bootstrapRecord, this.bootstrapRecord)) {
                 throw new StorageException(
                         Code.FOREIGN, "the storage was bootstrapped with different members or limits", null);
             }

@@ -6,5 +6,5 @@ import dev.multipaxos.wire.client.ClientMessage;
 public interface AdminHandler {
 
     /** Executes a request. The response is sent on the connection, immediately or later. */
-    void operate(long connection, ClientMessage.Operate asked);
+    void handle(long connection, ClientMessage.AdminRequest request);
 }

@@ -4,12 +4,12 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.execution.ApplyProgress;
-import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.clock.LogClock;
-import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.clock.SessionGrace;
 import dev.multipaxos.runtime.clock.SessionRefresh;
+import dev.multipaxos.runtime.execution.ApplyProgress;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.MetadataUpdate;
@@ -361,7 +361,7 @@ public final class Batcher {
         SessionRefresh sessionRefresh = clock.sessionRefresh();
         boolean proposed = false;
         while (sessionRefresh.hasCommands() && replica.openSlots() > 0) {
-            long stamp = sessionRefresh.isWhole(batchBytes) ? clock.stampOfAll() : clock.stamp();
+            long stamp = sessionRefresh.canRenewAll(batchBytes) ? clock.stampOfAll() : clock.stamp();
             driver.handle(new Input.Propose(new Value.Batch(stamp, sessionRefresh.take(batchBytes))));
             sessionRefresh.proposed(replica.chosenUpTo() + replica.slotsInFlight());
             proposed = true;
@@ -439,7 +439,7 @@ public final class Batcher {
      * unbounded if they stayed in it.
      */
     public void forgetEnded() {
-        waiting.removeIf(QueuedCommands::isOver, chunk -> {});
+        waiting.removeIf(QueuedCommands::isDone, chunk -> {});
     }
 
     /** Drops all commands, because this node is no longer the leader. Local calls are marked for resending. */

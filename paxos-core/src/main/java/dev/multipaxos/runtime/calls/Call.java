@@ -4,8 +4,8 @@ import dev.multipaxos.NodeMeter;
 import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.LoopEvent;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.monitoring.Meters;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 public abstract class Call<T> implements LoopEvent<CallEvents> {
 
     /** The meters that record the call's outcome, and the call's start time. */
-    private record Measure(Meters meters, Meters.Begun begun) {}
+    private record Measure(Meters meters, Meters.TimerSample sample) {}
 
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean done = new AtomicBoolean();
     private final RequestBudget requestBudget;
     private final int bytes;
     private final long deadlineNanos;
@@ -65,9 +65,9 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
      * this call.
      */
     public void measureBy(Meters meters) {
-        Meters.Begun begun = meters.call();
-        if (begun != null) {
-            measure = new Measure(meters, begun);
+        Meters.TimerSample sample = meters.call();
+        if (sample != null) {
+            measure = new Measure(meters, sample);
         }
     }
 
@@ -88,22 +88,22 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         return deadlineNanos;
     }
 
-    public final boolean isOver() {
-        return over.get();
+    public final boolean isDone() {
+        return done.get();
     }
 
-    public final void succeed(T answer) {
-        if (over.compareAndSet(false, true)) {
+    public final void succeed(T result) {
+        if (done.compareAndSet(false, true)) {
             if (callbacks == null || callbacks.isEndingCalls()) {
-                completeFuture(answer);
+                completeFuture(result);
             } else {
-                callbacks.execute(() -> completeFuture(answer));
+                callbacks.execute(() -> completeFuture(result));
             }
         }
     }
 
     public final void fail(Throwable cause) {
-        if (over.compareAndSet(false, true)) {
+        if (done.compareAndSet(false, true)) {
             if (callbacks == null || callbacks.isEndingCalls()) {
                 failFuture(cause);
             } else {
@@ -114,7 +114,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
 
     /** Fails a call whose future has not been returned to the caller yet. */
     public final void refuse(Throwable cause) {
-        over.set(true);
+        done.set(true);
         failFuture(cause);
     }
 
@@ -125,20 +125,20 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
      * Completes the future. The call counts against the budget until this point, so the budget also limits the number
      * of calls that are waiting for slow callbacks to finish.
      */
-    private void completeFuture(T answer) {
+    private void completeFuture(T result) {
         requestBudget.leave(1, bytes);
         Measure by = measure;
         if (by != null) {
-            long nanos = by.meters().since(by.begun());
-            by.meters().report(meter -> answered(meter, nanos));
+            long nanos = by.meters().since(by.sample());
+            by.meters().report(meter -> recordLatency(meter, nanos));
         }
         InterruptFlag.clearOnNodeThread(); // a read function or a codec may have left the interrupt flag set
-        future.complete(answer);
+        future.complete(result);
         InterruptFlag.clearOnNodeThread();
     }
 
     /** Reports the latency of a successful call to a meter, if this kind of call is measured. */
-    void answered(NodeMeter meter, long nanos) {}
+    void recordLatency(NodeMeter meter, long nanos) {}
 
     private void failFuture(Throwable cause) {
         requestBudget.leave(1, bytes);

@@ -19,7 +19,7 @@ public interface CallEvents {
     void onMembersWanted(ChangeCall call);
 
     /** Handles the application's request for a leadership transfer. */
-    void onHandOver(TransferLeadershipCall call);
+    void onTransferLeadership(TransferLeadershipCall call);
 
     /** Handles the application's request to inspect the last slots. */
     void onSlotsWanted(SlotsCall call);

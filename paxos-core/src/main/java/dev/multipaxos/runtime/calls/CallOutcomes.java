@@ -31,15 +31,15 @@ public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients, I
     }
 
     @Override
-    public void ended(CommandReader command, Status status, Bytes answer) {
+    public void ended(CommandReader command, Status status, Bytes result) {
         Command.Kind kind = command.kind();
         if (kind == Command.Kind.SKIP) {
             return; // The leader has reported the refusal.
         } else if (kind == Command.Kind.APPLY && command.session() != MetadataUpdate.SESSION) {
-            resultSizes.accept(answer.length());
+            resultSizes.accept(result.length());
         }
-        if (!proposals.ended(command, status, answer)) {
-            clients.ended(command, status, answer);
+        if (!proposals.ended(command, status, result)) {
+            clients.ended(command, status, result);
         }
         clients.flushIfHurried();
     }
@@ -60,7 +60,7 @@ public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients, I
     }
 
     @Override
-    public long answeredUpTo() {
-        return Math.max(proposals.answeredUpTo(), clients.answeredUpTo());
+    public long respondedUpTo() {
+        return Math.max(proposals.respondedUpTo(), clients.respondedUpTo());
     }
 }

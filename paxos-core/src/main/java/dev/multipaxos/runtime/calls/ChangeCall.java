@@ -72,7 +72,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         if (base < 0) {
             base = register.version();
         }
-        leaders.ask(leader);
+        leaders.onRequestSent(leader);
         return new ChangeRequest(
                 id,
                 base,
@@ -135,7 +135,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     public void withdrawIfDue(long nowNanos) {
         if (!proposed
                 && leaders.withdraw(cancelled, deadlineNanos() - nowNanos)
-                && leaders.isOver(cancelled, nowNanos)) {
+                && leaders.isDone(cancelled, nowNanos)) {
             failUnproposed(reason());
         }
     }

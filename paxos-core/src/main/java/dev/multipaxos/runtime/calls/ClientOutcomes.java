@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Answer;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.ResponseEvent;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -41,7 +41,7 @@ public final class ClientOutcomes {
     private static final int WAKE_BYTES = 64 << 10;
 
     private final int gatheredBytesMax;
-    private final int answerBytesMax;
+    private final int responseBytesMax;
     private final Mailbox<? extends CallEvents> mailbox;
     private final Map<Long, Connection> bySession = new HashMap<>();
     private final Map<Long, Connection> byId = new HashMap<>();
@@ -49,7 +49,7 @@ public final class ClientOutcomes {
     private final ArrayDeque<ResultsWriter> spares = new ArrayDeque<>();
 
     private long slot; // the slot being executed
-    private volatile long answeredUpTo;
+    private volatile long respondedUpTo;
     private volatile boolean isHurried;
 
     // Consecutive commands often belong to the same session, so the last lookup is cached.
@@ -65,12 +65,12 @@ public final class ClientOutcomes {
      *
      * @param gatheredBytesMax the maximum size of a frame of batched results. A client must be able to read such a
      *     frame even if the client does not know that the cluster has raised its limits
-     * @param answerBytesMax the maximum size of one result; a large result gets its own frame if necessary
+     * @param responseBytesMax the maximum size of one result; a large result gets its own frame if necessary
      * @param mailbox receives the frames
      */
-    public ClientOutcomes(int gatheredBytesMax, int answerBytesMax, Mailbox<? extends CallEvents> mailbox) {
+    public ClientOutcomes(int gatheredBytesMax, int responseBytesMax, Mailbox<? extends CallEvents> mailbox) {
         this.gatheredBytesMax = gatheredBytesMax;
-        this.answerBytesMax = answerBytesMax;
+        this.responseBytesMax = responseBytesMax;
         this.mailbox = mailbox;
     }
 
@@ -103,11 +103,11 @@ public final class ClientOutcomes {
         slot = next;
     }
 
-    long answeredUpTo() {
-        return answeredUpTo;
+    long respondedUpTo() {
+        return respondedUpTo;
     }
 
-    void ended(CommandReader command, Status status, Bytes answer) {
+    void ended(CommandReader command, Status status, Bytes result) {
         if (bySession.isEmpty()) {
             return; // the usual case on a follower
         }
@@ -121,12 +121,12 @@ public final class ClientOutcomes {
             lastSession = session;
         }
         Connection connection = lastConnection;
-        if (answer.length() + RESULT_OVERHEAD_BYTES > answerBytesMax) {
-            String text = "the command was executed, but its result of " + answer.length()
-                    + " bytes does not fit into a frame of " + answerBytesMax;
+        if (result.length() + RESULT_OVERHEAD_BYTES > responseBytesMax) {
+            String text = "the command was executed, but its result of " + result.length()
+                    + " bytes does not fit into a frame of " + responseBytesMax;
             add(connection, command, Status.QUERY_FAILED, Bytes.utf8(text));
         } else {
-            add(connection, command, status, answer);
+            add(connection, command, status, result);
         }
         if (command.kind() == Command.Kind.OPEN
                 || command.kind() == Command.Kind.CLOSE
@@ -136,7 +136,7 @@ public final class ClientOutcomes {
             lastConnection = null;
         }
         if (command.kind() == Command.Kind.OPEN) {
-            watch(answer.toByteBuffer().getLong(), connection.id);
+            watch(result.toByteBuffer().getLong(), connection.id);
         }
     }
 
@@ -152,8 +152,8 @@ public final class ClientOutcomes {
         }
     }
 
-    private void add(Connection connection, CommandReader command, Status status, Bytes answer) {
-        int bytes = answer.length() + RESULT_OVERHEAD_BYTES;
+    private void add(Connection connection, CommandReader command, Status status, Bytes result) {
+        int bytes = result.length() + RESULT_OVERHEAD_BYTES;
         if (connection.bytes + bytes > gatheredBytesMax) {
             send(connection);
             mailbox.wake();
@@ -164,7 +164,7 @@ public final class ClientOutcomes {
             connection.results = results;
             unflushed.add(connection);
         }
-        results.add(command.session(), command.sequence(), status, answer);
+        results.add(command.session(), command.sequence(), status, result);
         connection.bytes += bytes;
     }
 
@@ -191,8 +191,8 @@ public final class ClientOutcomes {
             return;
         }
         results.slot(slot);
-        answeredUpTo = slot;
-        mailbox.answer(new ClientReply(connection.id, results.head(), results.body()), ClientLost::new);
+        respondedUpTo = slot;
+        mailbox.addResponse(new ClientReply(connection.id, results.head(), results.body()), ClientLost::new);
         connection.results = null;
         connection.bytes = 0;
         if (spares.size() < SPARES_MAX) {
@@ -207,7 +207,7 @@ public final class ClientOutcomes {
      */
     public static void reply(Mailbox<? extends CallEvents> mailbox, long connection, ClientMessage message) {
         ClientReply reply = new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message));
-        mailbox.answer(reply, ClientLost::new);
+        mailbox.addResponse(reply, ClientLost::new);
         mailbox.wake();
     }
 
@@ -220,7 +220,7 @@ public final class ClientOutcomes {
     }
 
     /** A frame for a client, made on the apply thread. */
-    public record ClientReply(long connection, Bytes head, Bytes body) implements Answer<CallEvents> {
+    public record ClientReply(long connection, Bytes head, Bytes body) implements ResponseEvent<CallEvents> {
         @Override
         public int bytes() {
             return head.length() + body.length();

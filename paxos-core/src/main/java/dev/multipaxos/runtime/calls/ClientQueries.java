@@ -3,13 +3,13 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.execution.Watches;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -74,7 +74,7 @@ final class ClientQueries {
      */
     record Source(long connection, Caller caller, CompletableFuture<Void> disconnected) {}
 
-    private final int answerBytesMax;
+    private final int responseBytesMax;
     private final long deadlineNanos;
     private final Supplier<Map<Integer, String>> members;
     private final Execution<?, ?> execution;
@@ -92,9 +92,9 @@ final class ClientQueries {
     ClientQueries(
             GroupConfig<?, ?> settings,
             Supplier<Map<Integer, String>> members,
-            int answerBytesMax,
+            int responseBytesMax,
             ClientService.Parts parts) {
-        this.answerBytesMax = answerBytesMax;
+        this.responseBytesMax = responseBytesMax;
         this.deadlineNanos = settings.timing().callDeadline().toNanos();
         this.members = members;
         this.execution = parts.execution();
@@ -125,8 +125,8 @@ final class ClientQueries {
         boolean isLock = query.isFeed() && LockCall.of(query.query()) != null;
         RequestBudget taken = watches || isLock ? watching : requestBudget;
         if (taken.enter(1, query.query().length(), query.isFeed())) {
-            long patience = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
-            ClientQuery read = new ClientQuery(from, query, taken, nowNanos + patience);
+            long timeoutNanos = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
+            ClientQuery read = new ClientQuery(from, query, taken, nowNanos + timeoutNanos);
             read.reportedNanos = nowNanos;
             reads.add(query.terms().guarantee(), read);
         } else {
@@ -164,7 +164,7 @@ final class ClientQueries {
         private final long known;
         private final boolean isFeed;
         private final long deadline;
-        private final AtomicBoolean over = new AtomicBoolean();
+        private final AtomicBoolean done = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
         // Whether the query is running outside the apply thread. That is the case for a change feed request, and during
@@ -194,8 +194,8 @@ final class ClientQueries {
         @Override
         public long deadlineNanos() {
             if (known != 0 && !hasView && (waits || !hasStarted) && knownLeader.getAsInt() == 0) {
-                long patience = Math.min(deadlineNanos, WATCH_NANOS);
-                return deadline - Math.max(0, patience - (waits ? 1 : 2) * LEADERLESS_WATCH_NANOS);
+                long timeoutNanos = Math.min(deadlineNanos, WATCH_NANOS);
+                return deadline - Math.max(0, timeoutNanos - (waits ? 1 : 2) * LEADERLESS_WATCH_NANOS);
             }
             // A watch query normally ends after WATCH_NANOS, but its first evaluation on a view gets as much time as
             // any other query.
@@ -203,8 +203,8 @@ final class ClientQueries {
         }
 
         @Override
-        public boolean isOver() {
-            return over.get();
+        public boolean isDone() {
+            return done.get();
         }
 
         @Override
@@ -246,7 +246,7 @@ final class ClientQueries {
 
         /** Makes the client move the watch to another member. */
         private void refuseWatch() {
-            if (over.compareAndSet(false, true)) {
+            if (done.compareAndSet(false, true)) {
                 leave();
                 outbox.sendToClient(connection, new ClientMessage.NotLeader(id, 0, members.get()));
                 if (waits) {
@@ -273,12 +273,12 @@ final class ClientQueries {
         }
 
         @Override
-        public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
-            Bytes asked = query;
-            if (asked == null) {
+        public boolean run(StateMachine.Context at, BooleanSupplier mayRespond) {
+            Bytes queryBytes = query;
+            if (queryBytes == null) {
                 return true;
             }
-            LockCall lock = isFeed ? LockCall.of(asked) : null;
+            LockCall lock = isFeed ? LockCall.of(queryBytes) : null;
             String refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, action(lock));
             if (refusal != null) {
                 end(Status.QUERY_FAILED, clipped(refusal));
@@ -288,40 +288,40 @@ final class ClientQueries {
                 serveLock(lock);
                 return true;
             } else if (isFeed) {
-                serveFeed(asked);
+                serveFeed(queryBytes);
                 return true;
             }
             hasStarted = true;
             QueryRunner runner = execution.queryRunner();
             if (runner != null && !execution.hasService()) {
-                return runOnView(runner, asked, at, mayAnswer);
+                return runOnView(runner, queryBytes, at, mayRespond);
             }
-            Bytes answer;
+            Bytes result;
             isOnApplyThread = known == 0;
             try {
-                answer = known == 0 ? execution.serveOrQuery(at, asked, this) : execution.query(at, asked);
+                result = known == 0 ? execution.serveOrQuery(at, queryBytes, this) : execution.query(at, queryBytes);
             } catch (StoreFailedException e) {
                 endAsSuspect();
                 throw e;
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
-                if (mayAnswer.getAsBoolean()) {
+                if (mayRespond.getAsBoolean()) {
                     end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));
                 }
-                return isOver();
+                return isDone();
             } finally {
                 isOnApplyThread = false;
             }
-            if (answer == null) {
+            if (result == null) {
                 return true; // the service responds later; until then, the query can expire like any other
             }
-            if (!mayAnswer.getAsBoolean()) {
+            if (!mayRespond.getAsBoolean()) {
                 return false;
             }
-            if (known != 0 && Digest.of(answer) == known) {
-                wait(asked);
+            if (known != 0 && Digest.of(result) == known) {
+                wait(queryBytes);
                 return true;
             }
-            respond(answer, at.slot());
+            respond(result, at.slot());
             return true;
         }
 
@@ -329,13 +329,14 @@ final class ClientQueries {
          * Opens a view, and passes the query to a query thread. A watch query is registered for changes right away,
          * before it runs. Otherwise it could miss a change that happens while it runs.
          */
-        private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
+        private boolean runOnView(
+                QueryRunner runner, Bytes queryBytes, StateMachine.Context at, BooleanSupplier mayRespond) {
             if (isEvaluating) {
                 isOutdated = true;
                 return true;
             }
             QueryRunner.Receiver<Bytes> receiver = new QueryRunner.Receiver<>(
-                    this::isOver,
+                    this::isDone,
                     result -> {
                         if (known == 0 || Digest.of(result) != known) {
                             respond(result, at.slot());
@@ -347,10 +348,10 @@ final class ClientQueries {
                         continueWatch();
                     },
                     this::endAsSuspect);
-            isEvaluating = runner.submit(() -> execution.openQuery(at, asked), mayAnswer, receiver);
+            isEvaluating = runner.submit(() -> execution.openQuery(at, queryBytes), mayRespond, receiver);
             hasView = isEvaluating && !waits;
             if (isEvaluating && known != 0) {
-                wait(asked);
+                wait(queryBytes);
             }
             return isEvaluating;
         }
@@ -368,7 +369,7 @@ final class ClientQueries {
                 hasView = false;
                 isEvaluating = false;
                 isOutdated = false;
-                if (isDue ? !reevaluate(at) : isOver()) {
+                if (isDue ? !reevaluate(at) : isDone()) {
                     execution.watches().remove(topic, this);
                 }
             });
@@ -381,11 +382,11 @@ final class ClientQueries {
             respond(response, apply.shownUpTo());
         }
 
-        private void respond(Bytes answer, long slot) {
-            if (answer.length() > answerBytesMax) {
-                reject("the result of " + answer.length() + " bytes does not fit into a frame of " + answerBytesMax);
+        private void respond(Bytes result, long slot) {
+            if (result.length() > responseBytesMax) {
+                reject("the result of " + result.length() + " bytes does not fit into a frame of " + responseBytesMax);
             } else {
-                end(Status.OK, answer, slot);
+                end(Status.OK, result, slot);
             }
         }
 
@@ -416,7 +417,7 @@ final class ClientQueries {
 
         @Override
         public void redirect() {
-            if (over.compareAndSet(false, true)) {
+            if (done.compareAndSet(false, true)) {
                 leave();
                 ClientOutcomes.reply(
                         mailbox, connection, new ClientMessage.NotLeader(id, knownLeader.getAsInt(), members.get()));
@@ -442,9 +443,9 @@ final class ClientQueries {
          * Registers the query to run again after a change. Called when the client already has the current result, or
          * might have it because the query is still being evaluated.
          */
-        private void wait(Bytes asked) {
+        private void wait(Bytes queryBytes) {
             if (!waits) {
-                topic = execution.topicOf(asked);
+                topic = execution.topicOf(queryBytes);
                 waits = true; // set before adding the watch, so that a concurrent expiry removes the watch afterwards
                 execution.watches().add(topic, this);
             }
@@ -452,7 +453,7 @@ final class ClientQueries {
 
         @Override
         public boolean reevaluate(StateMachine.Context at) {
-            return !isOver() && run(at, () -> true) && !isOver();
+            return !isDone() && run(at, () -> true) && !isDone();
         }
 
         private void leave() {
@@ -465,7 +466,7 @@ final class ClientQueries {
         }
 
         private void end(Status status, Bytes payload, long slot) {
-            if (over.compareAndSet(false, true)) {
+            if (done.compareAndSet(false, true)) {
                 leave();
                 ClientOutcomes.reply(mailbox, connection, new ClientMessage.QueryResult(id, status, payload, slot));
             }

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -66,7 +66,7 @@ public final class ClientService {
     private final RequestBudget requestBudget;
     private final Map<Long, Client> clients = new HashMap<>();
     private String diskFull = ""; // why commands are rejected; empty if they are accepted
-    private @Nullable MembershipHandler desk;
+    private @Nullable MembershipHandler membershipHandler;
     private @Nullable AdminHandler operators;
     private @Nullable BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> discovery;
     private final Mailbox<? extends CallEvents> mailbox;
@@ -94,7 +94,7 @@ public final class ClientService {
             Supplier<Map<Integer, String>> members,
             int batchBytes,
             int gatheredBytesMax,
-            int answerBytesMax,
+            int responseBytesMax,
             Parts parts) {
         this.gatheredBytesMax = gatheredBytesMax;
         this.node = settings.node();
@@ -106,7 +106,7 @@ public final class ClientService {
         this.outbox = parts.outbox();
         this.mailbox = parts.mailbox();
         this.batcher = parts.batcher();
-        this.queries = new ClientQueries(settings, members, answerBytesMax, parts);
+        this.queries = new ClientQueries(settings, members, responseBytesMax, parts);
         this.apply = parts.apply();
         this.outcomes = parts.outcomes();
         this.check = parts.check();
@@ -117,7 +117,7 @@ public final class ClientService {
 
     /** Sets the handlers for membership and operator requests. Must be called before the first frame. */
     public void setHandlers(MembershipHandler by, AdminHandler forOperators) {
-        desk = by;
+        membershipHandler = by;
         operators = forOperators;
     }
 
@@ -147,10 +147,10 @@ public final class ClientService {
                 onSubmit(client, submit, leading, leader);
             } else if (message instanceof ClientMessage.Query query) {
                 queries.add(client.source, query, leader, nowNanos);
-            } else if (desk != null && message instanceof ClientMessage.Describe question) {
-                client.asksForMembers = true;
-                outbox.sendToClient(connection, desk.describe(question.id()));
-            } else if (desk != null && message instanceof ClientMessage.ChangeMembers change) {
+            } else if (membershipHandler != null && message instanceof ClientMessage.Describe describe) {
+                client.wantsMembers = true;
+                outbox.sendToClient(connection, membershipHandler.describe(describe.id()));
+            } else if (membershipHandler != null && message instanceof ClientMessage.ChangeMembers change) {
                 onChange(client, change.changeRequest(), frame.length(), leading, leader);
             } else if (discovery != null && message instanceof ClientMessage.Discover request) {
                 client.operates = true;
@@ -158,8 +158,8 @@ public final class ClientService {
                         .apply(caller, request)
                         .thenAccept(response ->
                                 ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
-            } else if (operators != null && message instanceof ClientMessage.Operate asked) {
-                onOperate(client, asked, operators);
+            } else if (operators != null && message instanceof ClientMessage.AdminRequest adminRequest) {
+                onAdminRequest(client, adminRequest, operators);
             } else {
                 throw new WireException("a client sent a message that only members may send", null);
             }
@@ -169,25 +169,27 @@ public final class ClientService {
         }
     }
 
-    private void onOperate(Client client, ClientMessage.Operate asked, AdminHandler by) {
+    private void onAdminRequest(Client client, ClientMessage.AdminRequest request, AdminHandler by) {
         client.operates = true;
         // Members ask each other for their status to find out whether one of them can be stopped.
         boolean isBetweenMembers =
-                asked.task() == ClientMessage.Operate.Task.STATUS && Permission.isMember(client.caller);
+                request.task() == ClientMessage.AdminRequest.Task.STATUS && Permission.isMember(client.caller);
         if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
-            by.operate(client.id, asked);
+            by.handle(client.id, request);
         } else if (requestBudget.enterReserved(0)) {
-            check.ask(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
+            check.authorize(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
                 requestBudget.leave(1, 0);
                 if (refusal == null) {
-                    by.operate(client.id, asked);
+                    by.handle(client.id, request);
                 } else {
-                    outbox.sendToClient(client.id, new ClientMessage.Operated(asked.id(), Status.REFUSED, refusal));
+                    outbox.sendToClient(
+                            client.id, new ClientMessage.AdminResponse(request.id(), Status.REFUSED, refusal));
                 }
             });
         } else {
             outbox.sendToClient(
-                    client.id, new ClientMessage.Operated(asked.id(), Status.OVERLOADED, "too many calls are pending"));
+                    client.id,
+                    new ClientMessage.AdminResponse(request.id(), Status.OVERLOADED, "too many calls are pending"));
         }
     }
 
@@ -199,7 +201,7 @@ public final class ClientService {
         if (!leading || client.caller.equals(Caller.ANYBODY)) {
             change(client, changeRequest, null, leading, leader);
         } else if (requestBudget.enterReserved(bytes)) {
-            check.ask(() -> Permission.refusal(client.caller, Action.CHANGE_MEMBERS), (refusal, leads, known) -> {
+            check.authorize(() -> Permission.refusal(client.caller, Action.CHANGE_MEMBERS), (refusal, leads, known) -> {
                 requestBudget.leave(1, bytes);
                 change(client, changeRequest, refusal, leads, known);
             });
@@ -208,7 +210,7 @@ public final class ClientService {
 
     private void change(
             Client client, ChangeRequest changeRequest, @Nullable String refusal, boolean leading, int leader) {
-        MembershipHandler by = Objects.requireNonNull(desk);
+        MembershipHandler by = Objects.requireNonNull(membershipHandler);
         outbox.sendToClient(
                 client.id,
                 !leading
@@ -223,8 +225,8 @@ public final class ClientService {
      * the log.
      */
     private static ChangeStatus withdraw(MembershipHandler by, ChangeRequest changeRequest, String refusal) {
-        ChangeStatus said = by.change(changeRequest.asWithdrawn());
-        return said.refused() ? new ChangeStatus(changeRequest.change(), 0, 0, refusal, true) : said;
+        ChangeStatus status = by.change(changeRequest.asWithdrawn());
+        return status.refused() ? new ChangeStatus(changeRequest.change(), 0, 0, refusal, true) : status;
     }
 
     private void onSubmit(Client client, ClientMessage.Submit submit, boolean leading, int leader)
@@ -344,7 +346,7 @@ public final class ClientService {
      */
     private final class Permitted implements BatchSplitter.CommandValidator {
         private final Caller caller;
-        private boolean wasAsked;
+        private boolean checked;
         private @Nullable String refusal;
 
         Permitted(Caller caller) {
@@ -353,8 +355,8 @@ public final class ClientService {
 
         @Override
         public @Nullable String problem(CommandReader command) {
-            if (!wasAsked) {
-                wasAsked = true;
+            if (!checked) {
+                checked = true;
                 refusal = Permission.refusal(caller, Action.PROPOSE);
             }
             return refusal != null ? refusal : ClientService.this.problem(command);
@@ -402,12 +404,12 @@ public final class ClientService {
      */
     public void publishMembers() {
         Map<Integer, String> now = members.get();
-        MembershipHandler by = desk;
+        MembershipHandler by = membershipHandler;
         long instanceId = execution.identity().instanceId();
         if (by != null
                 && (instanceId != publishedInstanceId || (now != publishedMembers && !now.equals(publishedMembers)))) {
             for (Client client : clients.values()) {
-                if (client.asksForMembers) {
+                if (client.wantsMembers) {
                     outbox.sendToClient(client.id, by.describe(0));
                 }
             }
@@ -424,9 +426,9 @@ public final class ClientService {
         if ((leading && !execution.hasService()) || clients.isEmpty()) {
             return;
         }
-        ClientMessage news = new ClientMessage.NotLeader(0, leader, members.get());
-        Bytes head = ClientCodec.head(news);
-        Bytes body = ClientCodec.body(news);
+        ClientMessage notification = new ClientMessage.NotLeader(0, leader, members.get());
+        Bytes head = ClientCodec.head(notification);
+        Bytes body = ClientCodec.body(notification);
         for (Client client : clients.values()) {
             if (!client.operates) {
                 outbox.sendToClient(client.id, head, body);
@@ -440,7 +442,7 @@ public final class ClientService {
         private final Caller caller;
         private final ClientQueries.Source source;
         private long waitingBytes;
-        private boolean asksForMembers;
+        private boolean wantsMembers;
         // Whether the client is an operator. An operator expects exactly one response, so it gets no notifications.
         private boolean operates;
 

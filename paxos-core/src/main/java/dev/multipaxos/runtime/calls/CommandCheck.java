@@ -50,25 +50,25 @@ public final class CommandCheck implements Job {
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */
-        void onAnswer(@Nullable String refusal, boolean leading, int leader);
+        void onDecision(@Nullable String refusal, boolean leading, int leader);
     }
 
     /** A check that is queued for the validation thread. */
     private interface QueuedCheck {
-        Answer perform();
+        CheckResult perform();
     }
 
     /** The result of a check, to be delivered on the event loop. */
-    private interface Answer {
+    private interface CheckResult {
         void deliver(boolean leading, int leader);
     }
 
     /** The event that carries the result of a check back to the event loop. */
     public static final class Checked implements LoopEvent<CallEvents> {
-        private final Answer answer;
+        private final CheckResult result;
 
-        private Checked(Answer answer) {
-            this.answer = answer;
+        private Checked(CheckResult result) {
+            this.result = result;
         }
 
         @Override
@@ -83,7 +83,7 @@ public final class CommandCheck implements Job {
          * @param leader the leader's id, or 0
          */
         public void deliver(boolean leading, int leader) {
-            answer.deliver(leading, leader);
+            result.deliver(leading, leader);
         }
     }
 
@@ -116,10 +116,10 @@ public final class CommandCheck implements Job {
     }
 
     /** Queues an authorization check. {@code refusal} returns the reason for a denial, or null. */
-    void ask(Supplier<@Nullable String> refusal, Permitted receiver) {
+    void authorize(Supplier<@Nullable String> refusal, Permitted receiver) {
         queue.add(() -> {
             String why = refusal.get();
-            return (leading, leader) -> receiver.onAnswer(why, leading, leader);
+            return (leading, leader) -> receiver.onDecision(why, leading, leader);
         });
     }
 
@@ -139,7 +139,7 @@ public final class CommandCheck implements Job {
     }
 
     /** Passes the queued checks to the validation thread. */
-    public void handOver() {
+    public void flush() {
         queue.push();
     }
 

@@ -231,7 +231,7 @@ final class CommandQueue {
             Backlog now = backlog;
             if (next == null) {
                 return null;
-            } else if (next.isOver()) {
+            } else if (next.isDone()) {
                 take(next.count());
             } else if (now != null && urgent.isEmpty() && isInVain(now, next, soonestNanos, nowNanos)) {
                 refuse(now, take(next.count()));

@@ -81,7 +81,7 @@ final class ForwardPacer {
 
     private boolean hasArrived(Flight flight, long nowNanos) {
         ProposeCall<?> last = flight.last();
-        return isConfirmed(last) || (last.isOver() && last.deadlineNanos() - nowNanos > 0);
+        return isConfirmed(last) || (last.isDone() && last.deadlineNanos() - nowNanos > 0);
     }
 
     /** A call that has expired still occupies the link, unlike one that was never sent, refused or found to be lost. */

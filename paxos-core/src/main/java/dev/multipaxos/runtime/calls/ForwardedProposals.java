@@ -31,7 +31,7 @@ public final class ForwardedProposals {
     /** Removes the calls that have completed or are no longer in flight. */
     public void forgetEnded() {
         calls.removeIf(call -> {
-            boolean gone = call.isOver() || !call.isInFlight();
+            boolean gone = call.isDone() || !call.isInFlight();
             bytes -= gone ? call.payload().length() : 0;
             return gone;
         });

@@ -11,7 +11,7 @@ final class LastReadIndex {
     private final LongSupplier nanoTime;
     private boolean ever;
     private long slot;
-    private long askedNanos;
+    private long requestedNanos;
 
     LastReadIndex(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -20,11 +20,11 @@ final class LastReadIndex {
     /**
      * Records a confirmed read index. If responses arrive out of order, the index from the most recent request is kept.
      */
-    void note(long confirmedSlot, long whenAskedNanos) {
-        if (!ever || whenAskedNanos - askedNanos > 0) {
+    void note(long confirmedSlot, long requestNanos) {
+        if (!ever || requestNanos - requestedNanos > 0) {
             ever = true;
             slot = confirmedSlot;
-            askedNanos = whenAskedNanos;
+            requestedNanos = requestNanos;
         }
     }
 
@@ -37,7 +37,7 @@ final class LastReadIndex {
     }
 
     boolean isYounger(long ageNanos) {
-        return ever && nanoTime.getAsLong() - askedNanos <= ageNanos;
+        return ever && nanoTime.getAsLong() - requestedNanos <= ageNanos;
     }
 
     /**
@@ -49,7 +49,7 @@ final class LastReadIndex {
             return "";
         }
         return ever
-                ? "; the state of this node may be " + (nanoTime.getAsLong() - askedNanos) / 1_000_000
+                ? "; the state of this node may be " + (nanoTime.getAsLong() - requestedNanos) / 1_000_000
                         + " ms old, and the read allows " + ageNanos / 1_000_000 + " ms"
                 : ", and the state of this node has not been confirmed since it started";
     }

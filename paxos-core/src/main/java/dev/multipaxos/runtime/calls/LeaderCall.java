@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.util.RetryGuard;
 import java.util.Objects;
 
 /**

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
 import java.util.HashMap;
@@ -29,8 +29,8 @@ public final class LeaderCalls {
     static final long PAUSE_NANOS = 10_000_000;
 
     private final int self;
-    private final MemberRequests.Peers peers;
-    private final MemberRequests local;
+    private final ServiceRequestHandler.Peers peers;
+    private final ServiceRequestHandler local;
     private final Mailbox<? extends CallEvents> mailbox;
     private final TimeSource time;
     private final Map<Long, LeaderCall<?>> pending = new LinkedHashMap<>(); // by id
@@ -47,8 +47,8 @@ public final class LeaderCalls {
      */
     public LeaderCalls(
             int self,
-            MemberRequests.Peers peers,
-            MemberRequests local,
+            ServiceRequestHandler.Peers peers,
+            ServiceRequestHandler local,
             Mailbox<? extends CallEvents> mailbox,
             TimeSource time,
             long firstId) {
@@ -72,7 +72,7 @@ public final class LeaderCalls {
 
     private void send(long id, LeaderCall<?> call) {
         int to = leader;
-        if (call.isOver()) {
+        if (call.isDone()) {
             return;
         } else if (call.guard.beforeSending(runs.get(to), voters) == RetryGuard.Verdict.FAIL) {
             call.fail(call.guard.failure());
@@ -80,7 +80,7 @@ public final class LeaderCalls {
             pause(call, "no leader is known");
         } else if (to == self) {
             sent(call, to);
-            local.serve(call.request(), new LocalRequester(id, call), call::isOver);
+            local.serve(call.request(), new LocalRequester(id, call), call::isDone);
         } else if (!peers.supportsRequests(to)) {
             pause(call, "the leader, node " + to + ", does not support feature level 8; upgrade its library");
         } else if (peers.send(to, new ServiceRequest(id, call.request()))) {
@@ -110,7 +110,7 @@ public final class LeaderCalls {
         if (call == null) {
             return;
         } else if (call.target == from) {
-            call.guard.onAnswered();
+            call.guard.onResponse();
         }
         switch (response.status()) {
             case OK -> {
@@ -119,7 +119,7 @@ public final class LeaderCalls {
             }
             case FAILED -> {
                 pending.remove(response.id());
-                call.onFailure(MemberRequests.reason(from, response.payload()));
+                call.onFailure(ServiceRequestHandler.reason(from, response.payload()));
             }
             case REDIRECTED -> refused(call, from, "redirected the request");
             case OVERLOADED -> refused(call, from, "is overloaded (Limits.pendingCalls, Limits.memoryBytes)");
@@ -180,12 +180,12 @@ public final class LeaderCalls {
     }
 
     /** Fails the calls that are past their deadline, and forgets those that have ended. Called every few ticks. */
-    public void sweep(long nowNanos) {
+    public void checkTimeouts(long nowNanos) {
         pending.values().removeIf(call -> {
-            if (!call.isOver() && call.deadlineNanos() - nowNanos <= 0) {
+            if (!call.isDone() && call.deadlineNanos() - nowNanos <= 0) {
                 call.expire();
             }
-            return call.isOver();
+            return call.isDone();
         });
     }
 
@@ -252,7 +252,7 @@ public final class LeaderCalls {
 
         @Override
         public void reject(String why) {
-            call.onFailure(MemberRequests.reason(self, Bytes.utf8(why)));
+            call.onFailure(ServiceRequestHandler.reason(self, Bytes.utf8(why)));
         }
 
         @Override

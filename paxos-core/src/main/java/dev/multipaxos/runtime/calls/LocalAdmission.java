@@ -68,7 +68,7 @@ public final class LocalAdmission {
             if (refusal != null) {
                 proposals.withdraw(call, refusal);
             }
-            if (refusal != null || call.isOver()) {
+            if (refusal != null || call.isDone()) {
                 batcher.skip(command.session(), command.sequence(), command.acknowledgedBelow());
             } else {
                 batcher.add(command.withPayload(decision.payload()), call);

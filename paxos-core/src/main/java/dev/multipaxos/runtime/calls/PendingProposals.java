@@ -132,8 +132,8 @@ public final class PendingProposals {
         forEach(each -> each.termChanged(token));
     }
 
-    public void onOpened(long asked, long opened) {
-        forEach(each -> each.onOpened(asked, opened));
+    public void onOpened(long nonce, long opened) {
+        forEach(each -> each.onOpened(nonce, opened));
     }
 
     void onLost(long session) {
@@ -173,9 +173,9 @@ public final class PendingProposals {
         forEach(each -> each.commandRefused(refused));
     }
 
-    public boolean sweep(long nowNanos) {
-        boolean mayHaveExpired = priority != null && priority.sweep(nowNanos);
-        return ordinary.sweep(nowNanos) || mayHaveExpired;
+    public boolean checkTimeouts(long nowNanos) {
+        boolean mayHaveExpired = priority != null && priority.checkTimeouts(nowNanos);
+        return ordinary.checkTimeouts(nowNanos) || mayHaveExpired;
     }
 
     public void refuse(Supplier<PaxosException> why) {

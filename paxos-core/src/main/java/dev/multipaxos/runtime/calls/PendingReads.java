@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
@@ -36,7 +36,7 @@ public final class PendingReads {
 
     /** The reads that share one read index request. A number, the token, identifies the request. */
     private record ReadIndexRound(
-            List<ReadTask> reads, List<ReadIndexRequester> requesters, ReadIndexSource source, long askedNanos) {}
+            List<ReadTask> reads, List<ReadIndexRequester> requesters, ReadIndexSource source, long requestedNanos) {}
 
     /** A member that requests a read index for its own reads. */
     private record ReadIndexRequester(int node, long id) {}
@@ -56,7 +56,7 @@ public final class PendingReads {
     private final Map<Long, ReadIndexRound> inFlight = new LinkedHashMap<>(); // by token
     private final List<ReadTask> ready = new ArrayList<>(); // passed to the apply thread; kept to enforce deadlines
     private long lastToken;
-    private int askedLeader; // the leader to which the last request was sent
+    private int requestedLeader; // the leader to which the last request was sent
     private boolean pausing;
     private long pausedNanos;
 
@@ -89,7 +89,7 @@ public final class PendingReads {
                 if (read.terms().ageNanos() == 0) {
                     ready(read, 0, PendingReads::always);
                 } else {
-                    answerByAge(read);
+                    serveByAge(read);
                 }
             }
         }
@@ -99,7 +99,7 @@ public final class PendingReads {
      * Serves a bounded-staleness read locally if the last read index was obtained recently enough. A new read index is
      * requested before the last one becomes too old.
      */
-    private void answerByAge(ReadTask read) {
+    private void serveByAge(ReadTask read) {
         long ageNanos = read.terms().ageNanos();
         if (lastReadIndex.isYounger(ageNanos)) {
             renews |= !lastReadIndex.isYounger(ageNanos / 2);
@@ -110,22 +110,22 @@ public final class PendingReads {
     }
 
     /** {@return whether a read index request is in flight} */
-    public boolean isAsking() {
+    public boolean hasRequestInFlight() {
         return !inFlight.isEmpty();
     }
 
     /**
      * Requests a read index for the waiting reads, if a source is available. Called once per turn.
      *
-     * @param mayAskMembers true if all members support quorum reads and this node may vote
+     * @param mayReadFromQuorum true if all members support quorum reads and this node may vote
      * @param nowNanos the time of the turn
      */
-    public void ask(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
+    public void requestReadIndex(Driver driver, BooleanSupplier mayReadFromQuorum, long nowNanos) {
         if (!leased.isEmpty()) {
-            answerByLease(driver.replica());
+            serveByLease(driver.replica());
         }
         if (!leaderless.isEmpty()) {
-            askMembers(driver, mayAskMembers, nowNanos);
+            startQuorumRead(driver, mayReadFromQuorum, nowNanos);
         }
         renews &= inFlight.isEmpty(); // a request in flight also refreshes the read index
         if (waiting.isEmpty() && requesters.isEmpty() && !renews) {
@@ -155,7 +155,7 @@ public final class PendingReads {
         if (leading) {
             driver.handle(new Input.Read(token));
         } else {
-            askedLeader = leader;
+            requestedLeader = leader;
             outbox.send(leader, new ControlMessage.ReadIndex(token));
         }
     }
@@ -164,8 +164,8 @@ public final class PendingReads {
      * Starts a quorum read, which obtains the read index from a quorum of members instead of the leader. A leader
      * performs an ordinary linearizable read instead, because confirming its leadership contacts just as many members.
      */
-    private void askMembers(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
-        if (driver.replica().isLeader() || !mayAskMembers.getAsBoolean()) {
+    private void startQuorumRead(Driver driver, BooleanSupplier mayReadFromQuorum, long nowNanos) {
+        if (driver.replica().isLeader() || !mayReadFromQuorum.getAsBoolean()) {
             waiting.addAll(leaderless);
             leaderless.clear();
             return;
@@ -181,7 +181,7 @@ public final class PendingReads {
      * acknowledged before the reads arrived, so the end of the prefix serves as the read index. Without a lease, the
      * reads are handled like linearizable reads.
      */
-    private void answerByLease(Replica replica) {
+    private void serveByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());
         if (lease.isHeld()) {
             leased.forEach(read -> ready(read, replica.chosenUpTo(), lease::isHeld));
@@ -192,15 +192,15 @@ public final class PendingReads {
     }
 
     /** Queues a member's request for a read index. */
-    public void onReadIndex(int from, ControlMessage.ReadIndex question) {
-        requesters.add(new ReadIndexRequester(from, question.id()));
+    public void onReadIndex(int from, ControlMessage.ReadIndex request) {
+        requesters.add(new ReadIndexRequester(from, request.id()));
     }
 
     /** Handles a read index from the local replica. */
     public void readReady(long token, long slot, int self) {
         ReadIndexRound readIndexRound = inFlight.remove(token);
         if (readIndexRound != null) {
-            answered(readIndexRound, slot);
+            completeRound(readIndexRound, slot);
             readIndexRound
                     .requesters()
                     .forEach(readIndexRequester -> outbox.send(
@@ -209,8 +209,8 @@ public final class PendingReads {
         }
     }
 
-    private void answered(ReadIndexRound readIndexRound, long slot) {
-        lastReadIndex.note(slot, readIndexRound.askedNanos());
+    private void completeRound(ReadIndexRound readIndexRound, long slot) {
+        lastReadIndex.note(slot, readIndexRound.requestedNanos());
         readIndexRound.reads().forEach(read -> ready(read, slot, PendingReads::always));
     }
 
@@ -237,7 +237,7 @@ public final class PendingReads {
         }
         inFlight.remove(reply.id());
         if (reply.ready()) {
-            answered(readIndexRound, reply.slot());
+            completeRound(readIndexRound, reply.slot());
         } else {
             waiting.addAll(readIndexRound.reads());
             pause(nowNanos);
@@ -248,9 +248,9 @@ public final class PendingReads {
         return true;
     }
 
-    private void ready(ReadTask read, long slot, BooleanSupplier mayAnswer) {
+    private void ready(ReadTask read, long slot, BooleanSupplier mayRespond) {
         ready.add(read);
-        apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);
+        apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);
     }
 
     private void refuse(ReadIndexRequester readIndexRequester, int leader) {
@@ -267,13 +267,13 @@ public final class PendingReads {
     /** Requeues the requests that the leader has not responded to, when the leader or its connection is new. */
     public void leaderChanged() {
         pausing = false;
-        askAgain(askedNanos -> true);
+        retryRequests(requestedNanos -> true);
     }
 
-    private void askAgain(LongPredicate isLost) {
+    private void retryRequests(LongPredicate isLost) {
         for (Iterator<ReadIndexRound> each = inFlight.values().iterator(); each.hasNext(); ) {
             ReadIndexRound readIndexRound = each.next();
-            if (readIndexRound.source() == ReadIndexSource.LEADER && isLost.test(readIndexRound.askedNanos())) {
+            if (readIndexRound.source() == ReadIndexSource.LEADER && isLost.test(readIndexRound.requestedNanos())) {
                 each.remove();
                 waiting.addAll(readIndexRound.reads());
             }
@@ -281,30 +281,30 @@ public final class PendingReads {
     }
 
     /** Retries requests that were lost, and expires reads that are past their deadline. Called every few ticks. */
-    public void sweep(long nowNanos) {
-        askAgain(askedNanos -> nowNanos - askedNanos > retryNanos && isLost(askedNanos, nowNanos));
+    public void checkTimeouts(long nowNanos) {
+        retryRequests(requestedNanos -> nowNanos - requestedNanos > retryNanos && isLost(requestedNanos, nowNanos));
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()
                 .forEach(readIndexRound -> readIndexRound.reads().removeIf(read -> over(read, nowNanos, false)));
         ready.removeIf(read -> over(read, nowNanos, true));
     }
 
-    private boolean isLost(long askedNanos, long nowNanos) {
-        LeaderLink link = LeaderLink.to(askedLeader, outbox.links());
-        return nowNanos - askedNanos > retryNanos + link.delayNanos() && link.isLost(askedNanos, 0);
+    private boolean isLost(long requestedNanos, long nowNanos) {
+        LeaderLink link = LeaderLink.to(requestedLeader, outbox.links());
+        return nowNanos - requestedNanos > retryNanos + link.delayNanos() && link.isLost(requestedNanos, 0);
     }
 
     private boolean over(ReadTask read, long nowNanos, boolean isReady) {
-        if (!read.isOver() && read.deadlineNanos() - nowNanos <= 0) {
+        if (!read.isDone() && read.deadlineNanos() - nowNanos <= 0) {
             read.expire(
                     isReady
                             ? lagMessage(read)
                             : "no leader confirmed it"
                                     + lastReadIndex.tooOld(read.terms().ageNanos()));
-        } else if (isReady && !read.isOver()) {
+        } else if (isReady && !read.isDone()) {
             read.onWaiting(nowNanos);
         }
-        return read.isOver();
+        return read.isDone();
     }
 
     private String lagMessage(ReadTask read) {
@@ -317,7 +317,7 @@ public final class PendingReads {
     /** Abandons the reads that match a predicate. Called when the client that sent those reads has disconnected. */
     void giveUp(Predicate<ReadTask> unwanted) {
         ready.forEach(read -> {
-            if (!read.isOver() && unwanted.test(read)) {
+            if (!read.isDone() && unwanted.test(read)) {
                 read.expire("its client has disconnected");
             }
         });
@@ -339,7 +339,7 @@ public final class PendingReads {
         ready.clear();
     }
 
-    /** {@return whether no read is pending, as of the last {@link #sweep}} */
+    /** {@return whether no read is pending, as of the last {@link #checkTimeouts}} */
     public boolean isIdle() {
         return waiting.isEmpty() && requesters.isEmpty() && inFlight.isEmpty() && ready.isEmpty();
     }

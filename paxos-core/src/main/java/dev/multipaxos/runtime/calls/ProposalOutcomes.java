@@ -44,7 +44,7 @@ public final class ProposalOutcomes {
     private final ClientSession<ProposeCall<?>> ordinary;
     private final Mailbox<? extends CallEvents> mailbox;
     private long slot; // the slot being executed
-    private volatile long answeredUpTo;
+    private volatile long respondedUpTo;
 
     /**
      * Creates the handler.
@@ -62,8 +62,8 @@ public final class ProposalOutcomes {
         slot = next;
     }
 
-    long answeredUpTo() {
-        return answeredUpTo;
+    long respondedUpTo() {
+        return respondedUpTo;
     }
 
     /**
@@ -82,21 +82,21 @@ public final class ProposalOutcomes {
      *
      * @return whether the command belongs to a session of this node
      */
-    boolean ended(CommandReader command, Status status, Bytes answer) {
+    boolean ended(CommandReader command, Status status, Bytes result) {
         ClientSession<ProposeCall<?>> priority = ordinary.priority();
-        return ended(ordinary, command, status, answer)
-                || (priority != null && ended(priority, command, status, answer));
+        return ended(ordinary, command, status, result)
+                || (priority != null && ended(priority, command, status, result));
     }
 
-    private boolean ended(ClientSession<ProposeCall<?>> session, CommandReader command, Status status, Bytes answer) {
+    private boolean ended(ClientSession<ProposeCall<?>> session, CommandReader command, Status status, Bytes result) {
         if (command.kind() == Command.Kind.OPEN) {
-            long asked = session.nonce();
+            long nonce = session.nonce();
             // The nonce is the random number that identifies an OPEN command. Here 0 means that no OPEN is pending, so
             // it must not match a client's OPEN whose nonce happens to be 0.
-            if (asked == 0 || command.session() != asked) {
+            if (nonce == 0 || command.session() != nonce) {
                 return false;
             }
-            mailbox.add(new Opened(asked, answer.toByteBuffer().getLong()));
+            mailbox.add(new Opened(nonce, result.toByteBuffer().getLong()));
             return true;
         }
         long own = session.id();
@@ -108,14 +108,14 @@ public final class ProposalOutcomes {
             return true;
         }
         if (command.kind() == Command.Kind.APPLY) {
-            session.keepAlives().onResult(answer.length());
+            session.keepAlives().onResult(result.length());
             ProposeCall<?> call = session.find(command.sequence());
             if (call != null && call.session() == own && session.take(call)) {
-                if (answeredUpTo != slot) {
-                    answeredUpTo = slot;
+                if (respondedUpTo != slot) {
+                    respondedUpTo = slot;
                 }
                 call.seen(slot);
-                end(call, status, answer);
+                end(call, status, result);
             }
         }
         if (status == Status.SESSION_EXPIRED) {
@@ -125,13 +125,13 @@ public final class ProposalOutcomes {
     }
 
     /** An exception from the result codec fails the call, and does not stop the node. */
-    private static void end(ProposeCall<?> call, Status status, Bytes answer) {
+    private static void end(ProposeCall<?> call, Status status, Bytes result) {
         if (status == Status.QUERY_FAILED) {
-            call.fail(new PaxosException.OutcomeUnknown(answer.toUtf8()));
+            call.fail(new PaxosException.OutcomeUnknown(result.toUtf8()));
             return;
         }
         try {
-            call.end(status, answer);
+            call.end(status, result);
         } catch (Throwable thrown) {
             call.fail(thrown);
         }

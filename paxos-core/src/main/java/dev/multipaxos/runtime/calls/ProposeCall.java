@@ -38,7 +38,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     public static final String TERM_ENDED = "the leader term in which it was proposed has ended";
 
     private final Bytes payload;
-    private final Codec<R> answers;
+    private final Codec<R> results;
     private final @Nullable Bookmark bookmark;
     // Identifies the only leader term in which the command may be submitted; 0 for any term.
     private long term;
@@ -70,8 +70,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     /** Whether this node skipped slots by installing a snapshot while the call was pending. */
     private volatile boolean skipped;
 
-    public ProposeCall(RequestBudget requestBudget, Bytes payload, Codec<R> answers, long deadlineNanos) {
-        this(requestBudget, payload, answers, deadlineNanos, null);
+    public ProposeCall(RequestBudget requestBudget, Bytes payload, Codec<R> results, long deadlineNanos) {
+        this(requestBudget, payload, results, deadlineNanos, null);
     }
 
     /**
@@ -81,12 +81,12 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     public ProposeCall(
             RequestBudget requestBudget,
             Bytes payload,
-            Codec<R> answers,
+            Codec<R> results,
             long deadlineNanos,
             @Nullable Bookmark bookmark) {
         super(requestBudget, payload.length(), deadlineNanos);
         this.payload = payload;
-        this.answers = answers;
+        this.results = results;
         this.bookmark = bookmark;
     }
 
@@ -274,7 +274,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     // ---- completion
 
     @Override
-    void answered(NodeMeter meter, long nanos) {
+    void recordLatency(NodeMeter meter, long nanos) {
         meter.commandAnswered(nanos);
     }
 
@@ -299,12 +299,12 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /** Completes the call with the result from the log. Runs on the apply thread. */
-    void end(Status status, Bytes answer) {
+    void end(Status status, Bytes result) {
         switch (status) {
             case OK -> {
                 R decoded;
                 try {
-                    decoded = answers.decode(answer);
+                    decoded = results.decode(result);
                 } catch (Throwable e) { // for example a missing class; this fails the call, not the node
                     fail(e);
                     return;
@@ -314,7 +314,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
             case OUTSIDE_WINDOW ->
                 fail(new PaxosException.NotExecuted("the command was not executed: its sequence number " + sequence
                         + " is too far ahead of the oldest pending command of its session; propose it again"));
-            case REFUSED -> fail(new PaxosException.NotExecuted("the command was refused: " + answer.toUtf8()));
+            case REFUSED -> fail(new PaxosException.NotExecuted("the command was refused: " + result.toUtf8()));
             case SESSION_EXPIRED -> expireSession();
             default ->
                 fail(new PaxosException.OutcomeUnknown("command " + sequence + " of session " + session

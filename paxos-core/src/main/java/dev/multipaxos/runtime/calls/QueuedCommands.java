@@ -95,8 +95,8 @@ final class QueuedCommands {
         return command != null && command.kind() == Command.Kind.SKIP;
     }
 
-    boolean isOver() {
-        return call != null && call.isOver();
+    boolean isDone() {
+        return call != null && call.isDone();
     }
 
     void arrived(long nowNanos) {

@@ -37,7 +37,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         super(requestBudget, 0, deadlineNanos);
         this.freshness = freshness;
         this.terms = terms(freshness);
-        this.execution = (at, mayAnswer) -> runNow(query, at, mayAnswer);
+        this.execution = (at, mayRespond) -> runNow(query, at, mayRespond);
     }
 
     /**
@@ -53,11 +53,11 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         super(requestBudget, 0, deadlineNanos);
         this.freshness = freshness;
         this.terms = terms(freshness);
-        this.execution = (at, mayAnswer) -> {
+        this.execution = (at, mayRespond) -> {
             hasView = runner.submit(
                     open,
-                    mayAnswer,
-                    new QueryRunner.Receiver<>(this::isOver, found -> succeedAt(at, found), this::fail));
+                    mayRespond,
+                    new QueryRunner.Receiver<>(this::isDone, found -> succeedAt(at, found), this::fail));
             return hasView;
         };
     }
@@ -77,28 +77,28 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     }
 
     @Override
-    public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
-        return isOver() || execution.test(at, mayAnswer);
+    public boolean run(StateMachine.Context at, BooleanSupplier mayRespond) {
+        return isDone() || execution.test(at, mayRespond);
     }
 
     /** An exception from the query fails the call. Only a failure of the state machine's own store stops the node. */
     private boolean runNow(
-            Function<StateMachine.Context, T> query, StateMachine.Context at, BooleanSupplier mayAnswer) {
+            Function<StateMachine.Context, T> query, StateMachine.Context at, BooleanSupplier mayRespond) {
         T found;
         try {
             found = query.apply(at);
         } catch (StoreFailedException e) {
             throw e;
         } catch (Throwable thrown) {
-            if (mayAnswer.getAsBoolean()) {
+            if (mayRespond.getAsBoolean()) {
                 fail(thrown);
             }
-            return isOver();
+            return isDone();
         }
-        if (mayAnswer.getAsBoolean()) {
+        if (mayRespond.getAsBoolean()) {
             succeedAt(at, found);
         }
-        return isOver();
+        return isDone();
     }
 
     private void succeedAt(StateMachine.Context at, T found) {
@@ -110,7 +110,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     }
 
     @Override
-    void answered(NodeMeter meter, long nanos) {
+    void recordLatency(NodeMeter meter, long nanos) {
         meter.readAnswered(freshness.consistency(), nanos);
     }
 

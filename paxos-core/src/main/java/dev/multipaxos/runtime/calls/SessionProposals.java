@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.calls.PendingProposals.Target;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.FeatureGuard;
@@ -9,6 +8,7 @@ import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.KeepAliveSchedule;
 import dev.multipaxos.session.ResendWindow;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -48,7 +48,7 @@ final class SessionProposals {
     private final ResendWindow resends;
     private int openings; // the number of OPEN commands sent to the current leader
     private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
-    private final long begun;
+    private final long startNanos;
     private final ForwardPacer forwards = new ForwardPacer();
     private boolean isLinkFull; // whether calls have remained unsent for lack of room
     private long turnNanos; // when calls were last submitted
@@ -74,7 +74,7 @@ final class SessionProposals {
         this.nonces = nonces;
         this.retryNanos = retryNanos;
         this.keepAliveNanos = rules.timeoutMillis() * 1_000_000 / 3;
-        this.begun = nowNanos;
+        this.startNanos = nowNanos;
         this.turnNanos = nowNanos;
         this.unnumbered = new CallerQueue(nowNanos);
     }
@@ -104,7 +104,7 @@ final class SessionProposals {
 
     /** {@return a lower bound on the time until a call reaches its deadline, in nanoseconds} */
     long nanosToDeadline(long nowNanos) {
-        return earliestDeadline - Math.max(0, nowNanos - begun);
+        return earliestDeadline - Math.max(0, nowNanos - startNanos);
     }
 
     /** {@return whether no call is pending} */
@@ -132,7 +132,7 @@ final class SessionProposals {
             return;
         }
         unnumbered.add(call);
-        earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
+        earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - startNanos);
     }
 
     /**
@@ -175,7 +175,7 @@ final class SessionProposals {
         long forwardedBytes = 0;
         for (int left = unsent.size(); left > 0 && roomBytes > 0; left--) {
             ProposeCall<?> call = unsent.remove();
-            if (call.isOver()) {
+            if (call.isDone()) {
                 continue;
             }
             if (!call.maySend(nowNanos) || !resends.allows(call.sequence())) {
@@ -218,7 +218,7 @@ final class SessionProposals {
                 && target.exists()
                 && (openings == 0 || session.isSilent(nowNanos, timeoutNanos(openings)))) {
             openings = guard.limitsSessions() ? 1 : openings + 1; // a wait for a feature level needs no backoff
-            target.send(session.ask(nonces, nowNanos), null);
+            target.send(session.openCommand(nonces, nowNanos), null);
         }
     }
 
@@ -235,7 +235,7 @@ final class SessionProposals {
             ProposeCall<?> call = unnumbered.remove();
             bytes += encodedBytes(call);
             call.checkVersion(); // The session is open, so this node has caught up with the log since it started.
-            if (!call.isOver()) {
+            if (!call.isDone()) {
                 call.numbered(session.id(), session.next());
                 session.add(call);
                 unsent.add(call);
@@ -311,8 +311,8 @@ final class SessionProposals {
     }
 
     /** Records that the session was opened. */
-    void onOpened(long asked, long opened) {
-        if (session.opened(asked, opened)) {
+    void onOpened(long nonce, long opened) {
+        if (session.opened(nonce, opened)) {
             openings = 0;
         }
     }
@@ -450,8 +450,8 @@ final class SessionProposals {
      *
      * @return whether any call may have expired
      */
-    boolean sweep(long nowNanos) {
-        long now = nowNanos - begun;
+    boolean checkTimeouts(long nowNanos) {
+        long now = nowNanos - startNanos;
         if (now < earliestDeadline) {
             return false;
         }
@@ -462,15 +462,15 @@ final class SessionProposals {
                 session.take(call);
             }
         });
-        unsent.removeIf(Call::isOver); // without a leader, ended calls would otherwise stay queued for a long time
+        unsent.removeIf(Call::isDone); // without a leader, ended calls would otherwise stay queued for a long time
         return true;
     }
 
     private boolean expired(ProposeCall<?> call, long now) {
-        long deadline = call.deadlineNanos() - begun;
+        long deadline = call.deadlineNanos() - startNanos;
         if (deadline > now) {
             earliestDeadline = Math.min(earliestDeadline, deadline);
-            return call.isOver();
+            return call.isDone();
         }
         String why = call.submissions() == 0 ? guard.whyCallsWait() : null;
         if (why == null) {
@@ -478,7 +478,7 @@ final class SessionProposals {
         } else {
             call.fail(new PaxosException.Unavailable("the deadline passed, and the command was not executed: " + why));
         }
-        return call.isOver();
+        return call.isDone();
     }
 
     /** Fails the calls that were never submitted, including those in the batcher. Submitted calls remain pending. */

@@ -25,7 +25,7 @@ public final class TransferLeadershipCall extends Call<Integer> {
 
     @Override
     public void deliverTo(CallEvents loop) {
-        loop.onHandOver(this);
+        loop.onTransferLeadership(this);
     }
 
     /** Fails the call. Either the previous leader is still the leader, or there is no leader. */

@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
-import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
 import java.io.BufferedOutputStream;

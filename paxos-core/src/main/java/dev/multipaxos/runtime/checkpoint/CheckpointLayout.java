@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.checkpoint;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

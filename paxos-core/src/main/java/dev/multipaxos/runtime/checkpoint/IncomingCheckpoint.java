@@ -2,13 +2,13 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.util.Directories;
-import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.runtime.checkpoint.IncomingFile.State;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.FileOutputStream;
 import java.io.IOException;

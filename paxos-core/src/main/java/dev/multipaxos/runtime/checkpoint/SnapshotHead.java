@@ -54,8 +54,8 @@ record SnapshotHead(CheckpointManifest manifest, long bytes) {
             SnapshotCodec.readConfiguration(in);
         }
         for (int i = 0; i < header.sessions(); i++) {
-            for (int answers = SnapshotCodec.readSession(in).answers(); answers > 0; answers--) {
-                SnapshotCodec.readAnswer(in);
+            for (int remaining = SnapshotCodec.readSession(in).results(); remaining > 0; remaining--) {
+                SnapshotCodec.readResult(in);
             }
         }
         LockMetadata.readRecords(header, in);

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.clock;
 
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -102,19 +102,19 @@ public final class LogClock {
      * @param monotonicMillis milliseconds since an arbitrary origin
      * @param logMillis the log time of the last slot that this node has executed
      * @param timerMillis the log time of the state machine's next timer; {@link Long#MAX_VALUE} if it has none
-     * @param askSessions requests the open sessions, which are then passed to {@link #onOpenSessions}
+     * @param requestSessions requests the open sessions, which are then passed to {@link #onOpenSessions}
      */
     public LogClock(
             LongSupplier wallMillis,
             LongSupplier monotonicMillis,
             LongSupplier logMillis,
             LongSupplier timerMillis,
-            Runnable askSessions) {
+            Runnable requestSessions) {
         this.wallMillis = wallMillis;
         this.monotonicMillis = monotonicMillis;
         this.logMillis = logMillis;
         this.timerMillis = timerMillis;
-        this.sessionRefresh = new SessionRefresh(logMillis, askSessions);
+        this.sessionRefresh = new SessionRefresh(logMillis, requestSessions);
         this.readAt = monotonicMillis.getAsLong();
         this.wall = wallMillis.getAsLong();
         this.time = wall;
@@ -256,7 +256,7 @@ public final class LogClock {
         }
         horizonSlot = chosenUpTo;
         horizonMillis = time;
-        notice(skew(wall - time));
+        updateSkew(skew(wall - time));
         unset &= skew != ClockSkew.NEAR || wall < UNSET_MILLIS;
         if (skew == ClockSkew.AHEAD && (renewed == NEVER || readAt - renewed >= PACE_MILLIS)) {
             renewed = readAt;
@@ -306,7 +306,7 @@ public final class LogClock {
         return aheadMillis < -NEAR_MILLIS ? ClockSkew.BEHIND : ClockSkew.NEAR;
     }
 
-    private void notice(ClockSkew now) {
+    private void updateSkew(ClockSkew now) {
         // If a pause explains the difference, the wall clock agrees with the monotonic clock and needs no warning.
         boolean isWrong = now != ClockSkew.NEAR && (now != ClockSkew.AHEAD || wall - time - pausedMillis > NEAR_MILLIS);
         if (now == skew && (hasWarned || !isWrong)) {

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.clock;
 
-import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;

@@ -25,18 +25,18 @@ public final class SessionRefresh {
     private static final List<Long> NO_SESSION = List.of(1L);
 
     private final LongSupplier logMillis;
-    private final Runnable askSessions;
-    private boolean asked; // the list of sessions was requested
+    private final Runnable requestSessions;
+    private boolean requested; // the list of sessions was requested
     private boolean dropped; // the pending response is obsolete
-    private long askedMillis; // the log time of the request; NONE if the batch only advances the time
+    private long requestedMillis; // the log time of the request; NONE if the batch only advances the time
     private List<Long> left = List.of(); // ids of the sessions still to refresh
     // Whether "left" is still the whole list of open sessions, because no batch has been taken from it yet.
     private boolean all;
     private long lastSlot; // slot of the last refresh batch; 0 until all batches are proposed
 
-    SessionRefresh(LongSupplier logMillis, Runnable askSessions) {
+    SessionRefresh(LongSupplier logMillis, Runnable requestSessions) {
         this.logMillis = logMillis;
-        this.askSessions = askSessions;
+        this.requestSessions = requestSessions;
     }
 
     /**
@@ -57,27 +57,27 @@ public final class SessionRefresh {
         if (log < sinceMillis) {
             advanceTime();
         } else {
-            askedMillis = log;
-            asked = true;
+            requestedMillis = log;
+            requested = true;
             dropped = false;
-            askSessions.run();
+            requestSessions.run();
         }
     }
 
     private boolean isInProgress() {
-        return asked || !left.isEmpty() || lastSlot != 0;
+        return requested || !left.isEmpty() || lastSlot != 0;
     }
 
     /** Requests a batch that only advances log time, unless a renewal is in progress. */
     public void advanceTime() {
         if (!isInProgress()) {
-            askedMillis = NONE;
+            requestedMillis = NONE;
             left = NO_SESSION;
         }
     }
 
     void onOpenSessions(List<Long> ids) {
-        asked = false;
+        requested = false;
         if (!dropped) {
             all = true;
             left = ids.isEmpty() ? NO_SESSION : ids;
@@ -93,7 +93,7 @@ public final class SessionRefresh {
      * {@return whether the next batch can renew every open session without exceeding the given size} If so, no session
      * expires in that batch, whatever its timestamp.
      */
-    public boolean isWhole(int bytesMax) {
+    public boolean canRenewAll(int bytesMax) {
         return all && left.size() <= bytesMax / Commands.OVERHEAD_BYTES;
     }
 
@@ -131,7 +131,7 @@ public final class SessionRefresh {
             return NONE;
         }
         lastSlot = 0;
-        return askedMillis;
+        return requestedMillis;
     }
 
     /** Abandons the renewal because this node lost or regained leadership. */
@@ -139,6 +139,6 @@ public final class SessionRefresh {
         left = List.of();
         all = false;
         lastSlot = 0;
-        dropped = asked;
+        dropped = requested;
     }
 }

@@ -39,5 +39,5 @@ public interface GroupConfig<C, R> {
     Codec<C> commands();
 
     /** {@return the codec for results} */
-    Codec<R> answers();
+    Codec<R> results();
 }

@@ -9,7 +9,7 @@ import java.util.List;
  * to which it already belongs.
  *
  * @param address this node's advertised address, {@code host:port}
- * @param foundingRecord the cluster's encoded bootstrap configuration
+ * @param bootstrapRecord the cluster's encoded bootstrap configuration
  * @param contacts the member addresses, as reported by one of the members
  * @param seeds the addresses of the nodes from which this node learns about the cluster, {@code host:port}
  * @param zone this node's zone; empty if none is configured
@@ -18,7 +18,7 @@ import java.util.List;
  */
 public record JoinConfig(
         String address,
-        Bytes foundingRecord,
+        Bytes bootstrapRecord,
         List<Contact> contacts,
         List<String> seeds,
         String zone,
@@ -31,13 +31,13 @@ public record JoinConfig(
     }
 
     /** Creates the settings of a node that is added by an explicit membership change. */
-    public JoinConfig(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone) {
-        this(address, foundingRecord, contacts, seeds, zone, "", false);
+    public JoinConfig(String address, Bytes bootstrapRecord, List<Contact> contacts, List<String> seeds, String zone) {
+        this(address, bootstrapRecord, contacts, seeds, zone, "", false);
     }
 
     /** Creates settings without a zone. */
-    public JoinConfig(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds) {
-        this(address, foundingRecord, contacts, seeds, "");
+    public JoinConfig(String address, Bytes bootstrapRecord, List<Contact> contacts, List<String> seeds) {
+        this(address, bootstrapRecord, contacts, seeds, "");
     }
 
     /** {@return whether the node bootstraps or joins automatically} */
@@ -52,11 +52,11 @@ public record JoinConfig(
 
     /** {@return a copy with another zone} */
     public JoinConfig inZone(String other) {
-        return new JoinConfig(address, foundingRecord, contacts, seeds, other, cluster, allowsBootstrap);
+        return new JoinConfig(address, bootstrapRecord, contacts, seeds, other, cluster, allowsBootstrap);
     }
 
     /** {@return a copy that never creates a new cluster} */
     public JoinConfig withoutBootstrap() {
-        return new JoinConfig(address, foundingRecord, contacts, seeds, zone, cluster, false);
+        return new JoinConfig(address, bootstrapRecord, contacts, seeds, zone, cluster, false);
     }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param listener receives the node's events
  * @param stateMachine the replicated state machine
  * @param commands the codec for commands
- * @param answers the codec for results
+ * @param results the codec for results
  * @param joinConfig how the node joins an existing cluster; null if it starts as an initial member
  * @param priority the leader priority; the eligible node with the highest priority leads
  * @param <C> the command type
@@ -53,7 +53,7 @@ public record NodeSettings<C, R>(
         NodeListener listener,
         StateMachine<C, R> stateMachine,
         Codec<C> commands,
-        Codec<R> answers,
+        Codec<R> results,
         @Nullable JoinConfig joinConfig,
         int priority)
         implements GroupConfig<C, R> {
@@ -63,15 +63,15 @@ public record NodeSettings<C, R>(
         if (joinConfig != null) {
             return joinConfig.address();
         }
-        return founder().address();
+        return initialMember().address();
     }
 
     /** {@return this node's zone; empty if none is configured} */
     public String zone() {
-        return joinConfig != null ? joinConfig.zone() : founder().zone();
+        return joinConfig != null ? joinConfig.zone() : initialMember().zone();
     }
 
-    private Member founder() {
+    private Member initialMember() {
         return membership.members().stream()
                 .filter(member -> member.id() == node)
                 .findFirst()
@@ -96,7 +96,7 @@ public record NodeSettings<C, R>(
                 listener,
                 stateMachine,
                 commands,
-                answers,
+                results,
                 join,
                 priority);
     }

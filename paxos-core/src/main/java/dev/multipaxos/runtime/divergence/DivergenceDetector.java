@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.divergence;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -45,7 +45,7 @@ public final class DivergenceDetector {
         Set<Integer> holders();
 
         /** Sends a digest to all peers that support digests. */
-        void broadcast(CopyDigest digest);
+        void broadcast(ReplicaDigest digest);
 
         /** Stops the node, and prevents its data directory from being used again. */
         void stop(StorageRefused why);
@@ -59,12 +59,12 @@ public final class DivergenceDetector {
 
     /** The kind of digest that is compared. */
     private enum Part {
-        ANSWERS,
+        RESULTS,
         STATE;
 
-        private @Nullable Long of(CopyDigest digest) {
-            if (this == ANSWERS) {
-                return digest.commands() == 0 ? null : digest.answers();
+        private @Nullable Long of(ReplicaDigest digest) {
+            if (this == RESULTS) {
+                return digest.commands() == 0 ? null : digest.results();
             }
             return digest.state().isPresent() ? digest.state().getAsLong() : null;
         }
@@ -99,7 +99,7 @@ public final class DivergenceDetector {
 
     /** The digests that were reported for one interval. */
     private static final class Round {
-        private final TreeMap<Integer, CopyDigest> digests = new TreeMap<>();
+        private final TreeMap<Integer, ReplicaDigest> digests = new TreeMap<>();
         private @Nullable IntervalDigest own;
         private long ownNanos;
         private boolean judged; // no more digests are awaited
@@ -131,7 +131,7 @@ public final class DivergenceDetector {
 
     /** Handles an interval that this node has executed. */
     public void onInterval(IntervalDigest interval, long nowNanos) {
-        CopyDigest digest = interval.digest(program.id());
+        ReplicaDigest digest = interval.digest(program.id());
         context.broadcast(digest);
         Round round = round(interval.upTo());
         round.own = interval;
@@ -149,12 +149,12 @@ public final class DivergenceDetector {
     }
 
     /** Handles another member's digest. */
-    public void onDigest(int from, CopyDigest digest, long nowNanos) {
+    public void onDigest(int from, ReplicaDigest digest, long nowNanos) {
         recordDigest(from, digest, round(digest.upTo()), nowNanos);
     }
 
     /** Evaluates each interval whose missing digests have not arrived within the timeout. */
-    public void sweep(long nowNanos) {
+    public void checkTimeouts(long nowNanos) {
         for (Round round : rounds.values()) {
             if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
                 round.judged = true;
@@ -171,7 +171,7 @@ public final class DivergenceDetector {
         return round;
     }
 
-    private void recordDigest(int node, CopyDigest digest, Round round, long nowNanos) {
+    private void recordDigest(int node, ReplicaDigest digest, Round round, long nowNanos) {
         round.digests.put(node, digest);
         if (round.own != null && round.digests.keySet().containsAll(context.holders())) {
             round.judged = true;

@@ -3,15 +3,15 @@ package dev.multipaxos.runtime.environment;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.clock.LogClock;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import java.time.Duration;
@@ -64,7 +64,7 @@ public interface Environment {
      * {@return the clock that stamps the member's proposals} The constructor of {@link LogClock} describes the
      * arguments.
      */
-    LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions);
+    LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable requestSessions);
 
     /** {@return the links to the member's peers} Called once, with the clock of the member's event loop. */
     default PeerLinks links(Timing timing, TurnClock clock) {

@@ -8,8 +8,8 @@ import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.util.ArrayList;
@@ -49,11 +49,11 @@ public final class Applier implements Job {
     }
 
     /** A read that may run once this slot is executed. */
-    private record Read(long slot, ReadTask read, BooleanSupplier mayAnswer) implements Task {
+    private record Read(long slot, ReadTask read, BooleanSupplier mayRespond) implements Task {
         @Override
         public void run(Applier apply) {
             if (slot <= apply.executed) {
-                apply.answer(this);
+                apply.runRead(this);
             } else {
                 apply.await(this);
             }
@@ -82,7 +82,7 @@ public final class Applier implements Job {
     }
 
     /** A request for the last slot that is durable in the state machine's own store. */
-    private record AskStored() implements Task {
+    private record RequestStored() implements Task {
         @Override
         public void run(Applier apply) {
             apply.afterFlush(() ->
@@ -99,7 +99,7 @@ public final class Applier implements Job {
     }
 
     /** A request for the ids of the open sessions. */
-    private record AskSessions() implements Task {
+    private record RequestSessions() implements Task {
         @Override
         public void run(Applier apply) {
             apply.mailbox.add(new OpenSessions(apply.snapshots.execution().openSessions()));
@@ -142,10 +142,10 @@ public final class Applier implements Job {
     }
 
     /** Reports a read whose result must not be returned, for example because the lease ended while the read ran. */
-    public record NotAnswered(ReadTask read) implements LoopEvent<ExecutionEvents> {
+    public record ReadDiscarded(ReadTask read) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
-            loop.onNotAnswered(read);
+            loop.onReadDiscarded(read);
         }
     }
 
@@ -208,7 +208,7 @@ public final class Applier implements Job {
     private volatile long executed; // written only by the apply thread
     private volatile ApplyProgress progress = ApplyProgress.NONE; // written only by the apply thread
     private long queuedUpTo; // the last slot that was queued; owned by the loop
-    private long sweptSlot = -1; // the last executed slot at the last sweep that found work; owned by the loop
+    private long checkedSlot = -1; // the last executed slot at the last sweep that found work; owned by the loop
 
     // The following fields are owned by the apply thread.
     private @Nullable List<Task> leftOver; // tasks that were taken from the queue, but not run yet
@@ -266,11 +266,11 @@ public final class Applier implements Job {
 
     /**
      * Runs a read once the given slot is executed. If the read's result must not be returned (for example because the
-     * lease has ended), the loop receives {@link NotAnswered}.
+     * lease has ended), the loop receives {@link ReadDiscarded}.
      */
-    public void read(long slot, ReadTask read, BooleanSupplier mayAnswer) {
+    public void read(long slot, ReadTask read, BooleanSupplier mayRespond) {
         readsUpTo = Math.max(readsUpTo, slot);
-        tasks.add(new Read(slot, read, mayAnswer));
+        tasks.add(new Read(slot, read, mayRespond));
     }
 
     /** {@return whether a watch or a read may be waiting for the execution of a slot after this one} */
@@ -314,10 +314,10 @@ public final class Applier implements Job {
     public void flushLazyTasks() {
         tasks.markUrgent();
         long finished = executed;
-        if (finished < queuedUpTo && finished == sweptSlot) {
+        if (finished < queuedUpTo && finished == checkedSlot) {
             completionSink.hurry();
         }
-        sweptSlot = finished < queuedUpTo ? finished : -1;
+        checkedSlot = finished < queuedUpTo ? finished : -1;
     }
 
     /**
@@ -360,13 +360,13 @@ public final class Applier implements Job {
     }
 
     /** Requests the last durable slot of the state machine's own store. The response is {@link Stored}. */
-    public void askStored() {
-        tasks.add(new AskStored());
+    public void requestStored() {
+        tasks.add(new RequestStored());
     }
 
     /** Requests the ids of the open sessions. The response is {@link ExecutionEvents#onOpenSessions}. */
-    public void askSessions() {
-        tasks.add(new AskSessions());
+    public void requestSessions() {
+        tasks.add(new RequestSessions());
     }
 
     /** Requests that a snapshot be restored. The response is {@link Installed} or {@link NotInstalled}. */
@@ -385,7 +385,7 @@ public final class Applier implements Job {
     }
 
     /** Passes the queued tasks to the apply thread. */
-    public void handOver() {
+    public void flush() {
         tasks.push();
     }
 
@@ -419,7 +419,7 @@ public final class Applier implements Job {
      * this.
      */
     public long shownUpTo() {
-        return Math.max(executed, completionSink.answeredUpTo());
+        return Math.max(executed, completionSink.respondedUpTo());
     }
 
     /** Stops the thread after the current task, and abandons the queued tasks. Any thread may call this. */
@@ -495,13 +495,13 @@ public final class Applier implements Job {
         if (slot != executed + 1) {
             throw new IllegalStateException("slot " + slot + " is out of order: the last executed slot is " + executed);
         }
-        Meters.Begun begun = meters.apply();
-        long begunNanos = nanoTime.getAsLong();
+        Meters.TimerSample sample = meters.apply();
+        long startNanos = nanoTime.getAsLong();
         completionSink.executes(slot);
         execution.execute(slot, value, completionSink);
-        meters.applied(begun, slot, value);
+        meters.applied(sample, slot, value);
         long nowNanos = nanoTime.getAsLong();
-        progress = progress.after(slot, snapshots.execution().appliedCommands(), queuedNanos, begunNanos, nowNanos);
+        progress = progress.after(slot, snapshots.execution().appliedCommands(), queuedNanos, startNanos, nowNanos);
         executed = slot;
         runWaiting();
         if (executed % PUBLISH_SLOTS == 0 || nowNanos - flushedNanos >= PUBLISH_NANOS) {
@@ -513,13 +513,13 @@ public final class Applier implements Job {
 
     private void runWaiting() {
         while (!waiting.isEmpty() && waiting.peek().slot() <= executed) {
-            answer(waiting.remove());
+            runRead(waiting.remove());
         }
     }
 
-    private void answer(Read read) {
-        if (!read.read().run(at(), read.mayAnswer())) {
-            mailbox.add(new NotAnswered(read.read()));
+    private void runRead(Read read) {
+        if (!read.read().run(at(), read.mayRespond())) {
+            mailbox.add(new ReadDiscarded(read.read()));
         }
         InterruptFlag.clear();
     }
@@ -606,7 +606,7 @@ public final class Applier implements Job {
      */
     private void await(Read read) {
         if (waiting.size() >= waitingMax) {
-            waiting.removeIf(other -> other.read().isOver());
+            waiting.removeIf(other -> other.read().isDone());
             waitingMax = Math.max(WAITING_MIN, 2 * waiting.size());
         }
         waiting.add(read);

@@ -15,7 +15,7 @@ public record ApplyProgress(
     public static final ApplyProgress NONE = new ApplyProgress(0, 0, 0, 0, 0, 0);
 
     /** {@return the progress after one more slot} */
-    ApplyProgress after(long next, long commandsNow, long queuedNanos, long begunNanos, long nowNanos) {
+    ApplyProgress after(long next, long commandsNow, long queuedNanos, long startNanos, long nowNanos) {
         boolean hasFollowed = slot != 0 && finishedNanos - queuedNanos > 0;
         return new ApplyProgress(
                 next,
@@ -23,7 +23,7 @@ public record ApplyProgress(
                 nowNanos,
                 commandsNow,
                 busyNanos + nowNanos - (hasFollowed ? finishedNanos : queuedNanos),
-                workNanos + nowNanos - (hasFollowed ? finishedNanos : begunNanos));
+                workNanos + nowNanos - (hasFollowed ? finishedNanos : startNanos));
     }
 
     /** {@return the progress after a snapshot was restored} */

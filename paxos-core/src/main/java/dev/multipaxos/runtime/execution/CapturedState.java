@@ -40,7 +40,7 @@ public record CapturedState(
      * The first slot on which the initial members vote. Every snapshot contains the initial membership, labelled with
      * this slot. If the membership has changed, the snapshot also stores the current membership, in its header.
      */
-    static final long FOUNDING_SLOT = 1;
+    static final long BOOTSTRAP_SLOT = 1;
 
     /** Creates a state without metadata. */
     public CapturedState(
@@ -57,12 +57,12 @@ public record CapturedState(
      * Writes the snapshot as a stream, so that only the captured state itself is held in memory.
      *
      * @param out the destination, which must be buffered
-     * @param founding the bootstrap configuration
+     * @param bootstrapConfig the bootstrap configuration
      * @param nowMillis the wall-clock time
      * @throws IOException if {@code out} or the state machine fails
      */
-    public void writeTo(OutputStream out, BootstrapConfig founding, long nowMillis) throws IOException {
-        writeLibraryState(out, founding, nowMillis);
+    public void writeTo(OutputStream out, BootstrapConfig bootstrapConfig, long nowMillis) throws IOException {
+        writeLibraryState(out, bootstrapConfig, nowMillis);
         try {
             application.writeTo(out);
         } finally {
@@ -76,16 +76,17 @@ public record CapturedState(
     }
 
     /** Writes the part of the snapshot that precedes the application's data. */
-    public void writeLibraryState(OutputStream out, BootstrapConfig founding, long nowMillis) throws IOException {
+    public void writeLibraryState(OutputStream out, BootstrapConfig bootstrapConfig, long nowMillis)
+            throws IOException {
         int count = sessions.sessions().size();
         SessionTable.write(
                 new SnapshotPart.Header(
                         slot, sessions.logTimeMillis(), nowMillis, 1, count, levels, members, instanceId, metadata),
                 out);
-        SessionTable.write(new SnapshotPart.Configuration(FOUNDING_SLOT, founding), out);
+        SessionTable.write(new SnapshotPart.Configuration(BOOTSTRAP_SLOT, bootstrapConfig), out);
         sessions.writeTo(out);
         for (int i = 0; i < locks.size(); i++) {
-            SessionTable.write(new SnapshotPart.Answer(i + 1, locks.get(i)), out);
+            SessionTable.write(new SnapshotPart.CachedResult(i + 1, locks.get(i)), out);
         }
     }
 }

@@ -23,31 +23,31 @@ public final class ChosenMembers {
      */
     private static final Bytes KEY = Bytes.utf8("m");
 
-    private Register founded;
+    private Register initial;
     private volatile Register now;
     private Register stored; // the membership in the state machine's own store, if it has one
 
     /**
      * Starts with the membership of an empty log.
      *
-     * @param founders the initial members
+     * @param initialMembers the initial members
      */
-    public ChosenMembers(Configuration founders) {
-        this.founded = Register.founded(founders);
-        this.now = founded;
-        this.stored = founded;
+    public ChosenMembers(Configuration initialMembers) {
+        this.initial = Register.founded(initialMembers);
+        this.now = initial;
+        this.stored = initial;
     }
 
     /**
      * Replaces the initial members after the operator has corrected the bootstrap configuration. Such a correction is
      * possible only while the log is empty ({@code docs/decisions/0032-founded-anew-until-it-has-voted.md}).
      *
-     * @param founders the corrected initial members
+     * @param initialMembers the corrected initial members
      */
-    public void foundAnew(Configuration founders) {
-        founded = Register.founded(founders);
-        now = founded;
-        stored = founded;
+    public void replaceBootstrapConfig(Configuration initialMembers) {
+        initial = Register.founded(initialMembers);
+        now = initial;
+        stored = initial;
     }
 
     /** {@return the membership as of the last executed slot} Any thread may call this. */
@@ -74,7 +74,7 @@ public final class ChosenMembers {
 
     /** Restores the membership from a snapshot; null means the initial members. */
     void restore(@Nullable Register register) {
-        now = register == null ? founded : register;
+        now = register == null ? initial : register;
     }
 
     // ---- in a state machine's own store
@@ -108,6 +108,6 @@ public final class ChosenMembers {
 
     /** Records that the store is being replaced, so the membership must be written again. */
     void forgetStored() {
-        stored = founded;
+        stored = initial;
     }
 }

@@ -19,5 +19,5 @@ public interface CompletionSink extends ResultSink {
     default void hurry() {}
 
     /** {@return the last slot for which a result was delivered to a caller} Any thread may call this. */
-    long answeredUpTo();
+    long respondedUpTo();
 }

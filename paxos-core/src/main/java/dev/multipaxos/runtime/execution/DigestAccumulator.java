@@ -4,7 +4,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -44,22 +44,22 @@ public final class DigestAccumulator {
     private final TimeSource time;
     private final Consumer<IntervalDigest> ended;
 
-    private boolean isWhole; // this node has executed every slot of the current interval
+    private boolean isComplete; // this node has executed every slot of the current interval
     private long from;
     private long commands;
-    private long answers;
+    private long resultsDigest;
 
     private short[] marks = new short[1];
     private long[] slots = new long[1];
     private long[] sessions = new long[1];
     private long[] sequences = new long[1];
-    private int marksMax = CopyDigest.MARKS_MAX;
+    private int marksMax = ReplicaDigest.MARKS_MAX;
     private int marked;
     private long between = 1; // the number of commands per mark (a sample of the running hash); a power of two
 
     private long digestedNanos; // when the state was digested last
     private long digestNanos; // the duration of the last state digest
-    private boolean complained;
+    private boolean warned;
 
     /**
      * Creates the accumulator. The results of the interval that is already in progress are not compared.
@@ -84,36 +84,36 @@ public final class DigestAccumulator {
     /** Ends the current interval at the given position. The next slot begins a new interval. */
     void end(StateMachine.Context last) {
         OptionalLong state = last.slot() == 0 ? OptionalLong.empty() : digest(last);
-        boolean saysAnswers = isWhole && commands > 0;
-        if (saysAnswers || state.isPresent()) {
+        boolean hasResults = isComplete && commands > 0;
+        if (hasResults || state.isPresent()) {
             ended.accept(new IntervalDigest(
                     from,
                     last.slot(),
-                    saysAnswers ? commands : 0,
-                    saysAnswers ? answers : 0,
-                    saysAnswers ? marks() : Bytes.EMPTY,
-                    saysAnswers ? marked() : List.of(),
+                    hasResults ? commands : 0,
+                    hasResults ? resultsDigest : 0,
+                    hasResults ? marks() : Bytes.EMPTY,
+                    hasResults ? marked() : List.of(),
                     state));
         }
-        isWhole = true;
+        isComplete = true;
         from = last.slot() + 1;
         commands = 0;
-        answers = 0;
+        resultsDigest = 0;
         marked = 0;
         between = 1;
     }
 
     /** Records that slots were skipped because a snapshot was restored. */
     void skipped() {
-        isWhole = false;
+        isComplete = false;
     }
 
     /** Adds the result of an executed command. */
-    void answered(long slot, long session, long sequence, Bytes answer) {
-        answers = mix(answers + slot + content(answer));
+    void addResult(long slot, long session, long sequence, Bytes result) {
+        resultsDigest = mix(resultsDigest + slot + content(result));
         commands++;
         if (commands % between == 0) {
-            marks[marked] = (short) answers;
+            marks[marked] = (short) resultsDigest;
             slots[marked] = slot;
             sessions[marked] = session;
             sequences[marked] = sequence;
@@ -158,11 +158,11 @@ public final class DigestAccumulator {
      * Hashes a result. The hash ignores the order of the bytes, because each process encodes the elements of a {@code
      * Set.of} or a map of enums in a different order. Any single flipped bit changes the hash.
      */
-    private static long content(Bytes answer) {
-        byte[] array = answer.array();
-        int end = answer.offset() + answer.length();
-        long sum = answer.length();
-        for (int i = answer.offset(); i < end; i++) {
+    private static long content(Bytes result) {
+        byte[] array = result.array();
+        int end = result.offset() + result.length();
+        long sum = result.length();
+        for (int i = result.offset(); i < end; i++) {
             sum += NUMBERS[array[i] & 0xff];
         }
         return sum;
@@ -183,16 +183,16 @@ public final class DigestAccumulator {
         return Bytes.wrap(bytes.array());
     }
 
-    private List<IntervalDigest.Answered> marked() {
+    private List<IntervalDigest.ExecutedCommand> marked() {
         return IntStream.range(0, marked)
-                .mapToObj(i -> new IntervalDigest.Answered(slots[i], sessions[i], sequences[i]))
+                .mapToObj(i -> new IntervalDigest.ExecutedCommand(slots[i], sessions[i], sequences[i]))
                 .toList();
     }
 
     /** If the application's digest method throws, one comparison is skipped and the node keeps running. */
     private OptionalLong digest(StateMachine.Context at) {
-        long begun = time.nanoTime();
-        if (begun - digestedNanos < (DIGEST_SHARE - 1) * digestNanos) {
+        long startNanos = time.nanoTime();
+        if (startNanos - digestedNanos < (DIGEST_SHARE - 1) * digestNanos) {
             return OptionalLong.empty();
         }
         OptionalLong digest;
@@ -200,8 +200,8 @@ public final class DigestAccumulator {
             digest = machine.digest(at);
         } catch (Throwable thrown) {
             digest = OptionalLong.empty();
-            if (!complained) {
-                complained = true;
+            if (!warned) {
+                warned = true;
                 LOG.warn(
                         "`digest` of the state machine threw after slot {}; the node continues, but its"
                                 + " state is not compared with the other members' state. This is logged once",
@@ -211,7 +211,7 @@ public final class DigestAccumulator {
         }
         Thread.interrupted();
         digestedNanos = time.nanoTime();
-        digestNanos = digestedNanos - begun;
+        digestNanos = digestedNanos - startNanos;
         return digest;
     }
 }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.clock.SessionGrace;
+import dev.multipaxos.runtime.loop.Mailbox;
 import java.util.List;
 import java.util.function.Consumer;
 

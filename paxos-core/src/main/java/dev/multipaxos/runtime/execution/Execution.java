@@ -75,17 +75,17 @@ public final class Execution<C, R> implements SlotExecution {
     private boolean wasApplied; // whether the current command has reached the state machine
     private long appliedCommands;
     private volatile int sessionCount;
-    private volatile long answerBytes;
+    private volatile long resultBytes;
     private volatile long logTimeMillis;
     private volatile long timerMillis = LogEvents.NEVER;
     private volatile long oldestSessionUseMillis = Long.MAX_VALUE;
 
     /** Creates an instance for a node that has no application version and whose cluster never changes its members. */
-    public Execution(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers, Sessions sessions) {
+    public Execution(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> results, Sessions sessions) {
         this(
                 stateMachine,
                 commands,
-                answers,
+                results,
                 sessions,
                 new ClusterFeatureLevels(0, new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0)),
                 new ChosenMembers(Configuration.majority(1)));
@@ -94,14 +94,14 @@ public final class Execution<C, R> implements SlotExecution {
     public Execution(
             StateMachine<C, R> stateMachine,
             Codec<C> commands,
-            Codec<R> answers,
+            Codec<R> results,
             Sessions sessions,
             ClusterFeatureLevels levels,
             ChosenMembers members) {
         this.stateMachine = new InterruptClearingMachine<>(stateMachine);
         this.commandCodec = commands;
         this.hasFastDecode = commands.isCheap();
-        this.responseEncoder = new ResponseEncoder<>(answers);
+        this.responseEncoder = new ResponseEncoder<>(results);
         this.sessions = sessions;
         this.levels = levels;
         this.members = members;
@@ -293,7 +293,7 @@ public final class Execution<C, R> implements SlotExecution {
         boolean isEnabled = levels.now().covers(FeatureLevels.LOCKS);
         LockReply reply = locks.execute(sessions.logTimeMillis(), command.sequence(), update, isEnabled);
         if (reply != null && digestAccumulator != null) {
-            digestAccumulator.answered(slot, command.session(), command.sequence(), Bytes.wrap(reply.encode()));
+            digestAccumulator.addResult(slot, command.session(), command.sequence(), Bytes.wrap(reply.encode()));
         }
     }
 
@@ -334,15 +334,15 @@ public final class Execution<C, R> implements SlotExecution {
                             return;
                         }
                         appliedCommands++;
-                        Bytes answer = apply(at, command);
+                        Bytes result = apply(at, command);
                         if (digestAccumulator != null) {
-                            digestAccumulator.answered(at.slot(), command.session(), command.sequence(), answer);
+                            digestAccumulator.addResult(at.slot(), command.session(), command.sequence(), result);
                         }
-                        sessions.answer(command.session(), command.sequence(), answer);
-                        answered(command, answer, resultSink);
+                        sessions.putResult(command.session(), command.sequence(), result);
+                        deliverResult(command, result, resultSink);
                     }
                     case REPEATED ->
-                        answered(command, sessions.remembered(command.session(), command.sequence()), resultSink);
+                        deliverResult(command, sessions.remembered(command.session(), command.sequence()), resultSink);
                     case ACKNOWLEDGED -> resultSink.ended(command, Status.ALREADY_ACKNOWLEDGED, Bytes.EMPTY);
                     case OUTSIDE_WINDOW -> resultSink.ended(command, Status.OUTSIDE_WINDOW, Bytes.EMPTY);
                     case EXPIRED -> resultSink.ended(command, Status.SESSION_EXPIRED, Bytes.EMPTY);
@@ -358,12 +358,12 @@ public final class Execution<C, R> implements SlotExecution {
                 || (now.covers(FeatureLevels.SESSIONS) && !sessions.makeRoom(command.session(), command.sequence()));
     }
 
-    private static void answered(CommandReader command, Bytes answer, ResultSink resultSink) {
-        String problem = ResponseEncoder.problem(answer);
-        if (answer.equals(Sessions.SKIPPED)) {
+    private static void deliverResult(CommandReader command, Bytes result, ResultSink resultSink) {
+        String problem = ResponseEncoder.problem(result);
+        if (result.equals(Sessions.SKIPPED)) {
             resultSink.ended(command, Status.REFUSED, Bytes.utf8("a leader has refused an earlier copy of it"));
         } else if (problem == null) {
-            resultSink.ended(command, Status.OK, answer);
+            resultSink.ended(command, Status.OK, result);
         } else {
             resultSink.ended(command, Status.QUERY_FAILED, Bytes.utf8(problem));
         }
@@ -385,9 +385,9 @@ public final class Execution<C, R> implements SlotExecution {
                             + " application that can decode it",
                     thrown);
         }
-        R answer;
+        R result;
         try {
-            answer = stateMachine.apply(at, decoded);
+            result = stateMachine.apply(at, decoded);
         } catch (Throwable thrown) {
             throw new IllegalStateException(
                     "apply threw at " + named(at, command) + ": " + thrown + ". " + remedy(thrown)
@@ -399,7 +399,7 @@ public final class Execution<C, R> implements SlotExecution {
         if (!watches.isEmpty()) {
             watches.changed(topic(decoded));
         }
-        return responseEncoder.encode(answer);
+        return responseEncoder.encode(result);
     }
 
     private C decode(Bytes command) {
@@ -648,7 +648,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     private void publish() {
         sessionCount = sessions.count();
-        answerBytes = sessions.answerBytes();
+        resultBytes = sessions.resultBytes();
         oldestSessionUseMillis = sessions.oldestUseMillis();
         logTimeMillis = sessions.logTimeMillis();
         timerMillis = Math.min(events.nextMillis(), sessions.nextTickMillis());
@@ -717,8 +717,8 @@ public final class Execution<C, R> implements SlotExecution {
      * {@return the size in bytes of the retained results, as counted by the session table} Any thread may call
      * this.
      */
-    public long answerBytes() {
-        return answerBytes;
+    public long resultBytes() {
+        return resultBytes;
     }
 
     /** {@return the number of open sessions} Any thread may call this. */

@@ -7,7 +7,7 @@ import java.util.List;
 public interface ExecutionEvents {
 
     /** Reports that the lease expired while a read ran, so the read must be repeated as a linearizable read. */
-    void onNotAnswered(ReadTask read);
+    void onReadDiscarded(ReadTask read);
 
     /** Reports the sessions that were open after the last executed slot. */
     void onOpenSessions(List<Long> ids);

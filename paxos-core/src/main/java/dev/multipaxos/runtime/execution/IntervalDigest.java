@@ -13,17 +13,23 @@ import java.util.OptionalLong;
  * @param from the first slot
  * @param upTo the last slot
  * @param commands the number of hashed results; 0 if this node has not executed all commands of the interval
- * @param answers the hash of these results
+ * @param resultsDigest the hash of these results
  * @param marks samples of the running hash (its low 2 bytes), taken after every n-th command for a fixed n
  * @param marked the commands at which the samples were taken, in the same order as the samples
  * @param state the digest of the state after the interval, if the application provides one
  */
 public record IntervalDigest(
-        long from, long upTo, long commands, long answers, Bytes marks, List<Answered> marked, OptionalLong state)
+        long from,
+        long upTo,
+        long commands,
+        long resultsDigest,
+        Bytes marks,
+        List<ExecutedCommand> marked,
+        OptionalLong state)
         implements LoopEvent<ExecutionEvents> {
 
     /** Identifies an executed command. */
-    record Answered(long slot, long session, long sequence) {
+    record ExecutedCommand(long slot, long session, long sequence) {
         @Override
         public String toString() {
             return "command " + sequence + " of session " + Long.toHexString(session) + " in slot " + slot;
@@ -40,8 +46,8 @@ public record IntervalDigest(
      *
      * @param program the fingerprint of the code that this node runs
      */
-    public ControlMessage.CopyDigest digest(long program) {
-        return new ControlMessage.CopyDigest(upTo, program, commands, answers, marks, state);
+    public ControlMessage.ReplicaDigest digest(long program) {
+        return new ControlMessage.ReplicaDigest(upTo, program, commands, resultsDigest, marks, state);
     }
 
     /**
@@ -51,7 +57,7 @@ public record IntervalDigest(
      * @param theirs the other member's digest of this interval, which differs from this node's digest
      * @return a human-readable description of the command or the range of commands
      */
-    public String firstDifference(ControlMessage.CopyDigest theirs) {
+    public String firstDifference(ControlMessage.ReplicaDigest theirs) {
         if (theirs.commands() != commands || theirs.marks().length() != marks.length()) {
             return "one of the commands in slots " + from + " to " + upTo;
         }

@@ -73,7 +73,7 @@ public final class LogEvents {
         return used;
     }
 
-    private boolean haveBegun() {
+    private boolean haveStarted() {
         return used && levels.now().covers(FeatureLevels.EVENTS);
     }
 
@@ -83,12 +83,12 @@ public final class LogEvents {
      * ends.
      */
     long visibleSession(long session) {
-        return !used || haveBegun() ? session : 0;
+        return !used || haveStarted() ? session : 0;
     }
 
     /** Notifies the state machine of sessions that have ended. */
     void ended(ApplyContext at, List<Long> sessions) {
-        if (sessions.isEmpty() || !haveBegun()) {
+        if (sessions.isEmpty() || !haveStarted()) {
             return;
         }
         at.session = 0;
@@ -121,7 +121,7 @@ public final class LogEvents {
 
     /** {@return the first millisecond of log time at which a timer is due; {@link #NEVER} if there is none} */
     long nextMillis() {
-        if (!haveBegun()) {
+        if (!haveStarted()) {
             return NEVER;
         }
         Instant next;

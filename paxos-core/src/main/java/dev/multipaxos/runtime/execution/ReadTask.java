@@ -11,7 +11,7 @@ public interface ReadTask {
     long deadlineNanos();
 
     /** {@return whether the read has completed or was abandoned} */
-    boolean isOver();
+    boolean isDone();
 
     /**
      * Fails the read because its deadline has passed. Called by the event loop.
@@ -33,8 +33,8 @@ public interface ReadTask {
      * Runs the read on the apply thread.
      *
      * @param at the last executed slot and its log time
-     * @param mayAnswer returns whether the result may be returned; checked after the query has run
+     * @param mayRespond returns whether the result may be returned; checked after the query has run
      * @return false if the result must not be returned, in which case the read must be retried
      */
-    boolean run(StateMachine.Context at, BooleanSupplier mayAnswer);
+    boolean run(StateMachine.Context at, BooleanSupplier mayRespond);
 }

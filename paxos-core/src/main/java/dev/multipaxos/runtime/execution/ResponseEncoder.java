@@ -39,7 +39,7 @@ final class ResponseEncoder<R> {
     private static final long LARGE_STACK_BYTES = 64L << 20;
 
     private final Codec<R> codec;
-    private boolean complained;
+    private boolean warned;
 
     ResponseEncoder(Codec<R> codec) {
         this.codec = codec;
@@ -56,37 +56,37 @@ final class ResponseEncoder<R> {
     /**
      * Encodes the result of a command.
      *
-     * @param answer the value that {@code apply} returned
+     * @param result the value that {@code apply} returned
      * @return the encoded result, or a marker that {@link #problem} recognizes
      */
-    Bytes encode(@Nullable R answer) {
+    Bytes encode(@Nullable R result) {
         try {
-            return encodeAnywhere(answer);
+            return encodeAnywhere(result);
         } catch (Throwable thrown) {
             if (isProcessFailure(thrown)) {
                 // Stop the node instead of storing a marker, because other members can encode this result.
                 throw (Error) thrown;
             }
-            if (!complained) {
-                complained = true;
+            if (!warned) {
+                warned = true;
                 LOG.warn(
                         "apply returned {}, which the result codec cannot encode; the command was executed,"
                                 + " its caller is notified, and the node continues. This is logged once",
-                        answer == null ? "null" : "a " + answer.getClass().getName(),
+                        result == null ? "null" : "a " + result.getClass().getName(),
                         thrown);
             }
-            return answer == null ? NULL : OTHER;
+            return result == null ? NULL : OTHER;
         }
     }
 
-    private Bytes encodeAnywhere(@Nullable R answer) throws Throwable {
+    private Bytes encodeAnywhere(@Nullable R result) throws Throwable {
         try {
-            return encodeOrThrow(answer);
+            return encodeOrThrow(result);
         } catch (StackOverflowError e) {
             CompletableFuture<Bytes> encoded = new CompletableFuture<>();
             Runnable again = () -> {
                 try {
-                    encoded.complete(encodeOrThrow(answer));
+                    encoded.complete(encodeOrThrow(result));
                 } catch (Throwable thrown) {
                     encoded.completeExceptionally(thrown);
                 }
@@ -102,12 +102,12 @@ final class ResponseEncoder<R> {
 
     /** Encodes a result, and propagates any exception from the codec. */
     @SuppressWarnings("NullAway") // null is passed to the codec, which may reject it
-    Bytes encodeOrThrow(@Nullable R answer) {
+    Bytes encodeOrThrow(@Nullable R result) {
         Bytes encoded;
         try {
-            encoded = answer == null ? codec.encodeNull() : null;
+            encoded = result == null ? codec.encodeNull() : null;
             if (encoded == null) {
-                encoded = codec.encode(answer);
+                encoded = codec.encode(result);
             }
         } finally {
             InterruptFlag.clear();
@@ -129,13 +129,13 @@ final class ResponseEncoder<R> {
     /**
      * {@return the error message for the caller if the bytes are the marker of an unencodable result; otherwise null}
      */
-    static @Nullable String problem(Bytes answer) {
-        if (answer.length() != NULL.length()) {
+    static @Nullable String problem(Bytes result) {
+        if (result.length() != NULL.length()) {
             return null;
-        } else if (answer.equals(NULL)) {
+        } else if (result.equals(NULL)) {
             return "the command was executed, but apply returned null, which the result codec cannot"
                     + " encode: return another value, or make the codec accept null";
-        } else if (answer.equals(OTHER)) {
+        } else if (result.equals(OTHER)) {
             return "the command was executed, but the result codec threw for the value that apply"
                     + " returned: see the members' logs for the exception";
         }

@@ -9,13 +9,13 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 public interface ResultSink {
 
     /** Discards all results. Used while the journal is replayed. */
-    ResultSink NONE = (command, status, answer) -> {};
+    ResultSink NONE = (command, status, result) -> {};
 
     /**
      * Handles the result of a command.
      *
      * @param command a reader positioned at the command; the reader moves to the next command after this method returns
-     * @param answer the state machine's result, or the 8-byte id of a session that was opened
+     * @param result the state machine's result, or the 8-byte id of a session that was opened
      */
-    void ended(CommandReader command, Status status, Bytes answer);
+    void ended(CommandReader command, Status status, Bytes result);
 }

@@ -24,10 +24,10 @@ import org.slf4j.Logger;
  * thread that executes the log.
  *
  * @param store the store that holds the snapshot
- * @param founding the bootstrap configuration, which the snapshot must match
+ * @param bootstrapConfig the bootstrap configuration, which the snapshot must match
  * @param execution the state to restore
  */
-public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Execution<?, ?> execution) {
+public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapConfig, Execution<?, ?> execution) {
     private static final Logger LOG = NodeLog.of(SnapshotRestorer.class);
 
     /**
@@ -240,9 +240,15 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
         for (int i = 0; i < header.configurations(); i++) {
             SnapshotPart.Configuration configuration = SnapshotCodec.readConfiguration(in);
             // Ignore the cluster's name, because earlier library versions omit it when they write a snapshot.
-            if (!configuration.founding().withName(founding.name()).equals(founding)
+            if (!configuration
+                            .bootstrapConfig()
+                            .withName(bootstrapConfig.name())
+                            .equals(bootstrapConfig)
                     || configuration.firstSlot() > id.slot() + 1) {
-                throw bad(id, "it belongs to a cluster that was bootstrapped as " + configuration.founding(), null);
+                throw bad(
+                        id,
+                        "it belongs to a cluster that was bootstrapped as " + configuration.bootstrapConfig(),
+                        null);
             }
         }
         return header;

@@ -79,8 +79,8 @@ public final class Watches {
         allChanged = false;
         changed.clear();
         for (String topic : topics) {
-            List<WatchedQuery> asked = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
-            for (WatchedQuery query : asked) {
+            List<WatchedQuery> queries = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
+            for (WatchedQuery query : queries) {
                 if (!query.reevaluate(at)) {
                     remove(topic, query);
                 }

@@ -51,7 +51,7 @@ public record FeedLog(
             long to = Math.min(executed, from + LogPage.SLOTS_MAX - 1);
             List<Value> values = inMemory(from, to);
             // A slot that the journal does not yet record as chosen is not missing.
-            FeedResponse absent = from > journal.vouchedUpTo() ? LATER : MISSING;
+            FeedResponse absent = from > journal.durablyChosenUpTo() ? LATER : MISSING;
             Consumer<LogPage> fromJournal = found -> {
                 List<Value> chosen = found.chosenFrom(from);
                 receiver.accept(chosen.isEmpty() ? absent : page(from, index, chosen));

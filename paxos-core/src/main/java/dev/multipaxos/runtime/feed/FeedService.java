@@ -138,7 +138,7 @@ public final class FeedService {
 
     private final class FeedCall extends HeldCall<FeedResponse> {
         private final FeedRequest request;
-        private final ArrayDeque<Integer> unasked = new ArrayDeque<>();
+        private final ArrayDeque<Integer> untried = new ArrayDeque<>();
         // The members that were asked, and have not confirmed that they lack the page.
         private final List<Integer> undecided = new ArrayList<>();
         private Stage stage = Stage.BUSY;
@@ -195,8 +195,8 @@ public final class FeedService {
 
         /** Runs on the apply thread when the awaited slot has been executed. */
         @Override
-        public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
-            if (!isOver()) {
+        public boolean run(StateMachine.Context at, BooleanSupplier mayRespond) {
+            if (!isDone()) {
                 peers.onLoop(this::read);
             }
             return true;
@@ -207,22 +207,22 @@ public final class FeedService {
             mayObtain = backfill().isCopying();
             log.read(request.slot(), request.index(), page -> {
                 switch (page.outcome()) {
-                    case TRUNCATED -> peers.onLoop(this::askPeers);
+                    case TRUNCATED -> peers.onLoop(this::requestFromPeers);
                     case UNAVAILABLE -> peers.onLoop(() -> stage = Stage.RETRIES);
                     default -> succeed(page);
                 }
             });
         }
 
-        private void askPeers() {
-            unasked.addAll(peers.members());
+        private void requestFromPeers() {
+            untried.addAll(peers.members());
             undecided.clear();
-            askNext();
+            requestNext();
         }
 
-        private void askNext() {
-            while (!unasked.isEmpty() && !isOver()) {
-                int peer = unasked.remove();
+        private void requestNext() {
+            while (!untried.isEmpty() && !isDone()) {
+                int peer = untried.remove();
                 undecided.add(peer);
                 id = peers.nextId();
                 if (peers.request(peer, id, request.encode())) {
@@ -254,7 +254,7 @@ public final class FeedService {
             } else if (page.outcome() == FeedResponse.Outcome.TRUNCATED) {
                 undecided.remove(undecided.size() - 1);
             }
-            askNext();
+            requestNext();
         }
 
         @Override
@@ -266,7 +266,7 @@ public final class FeedService {
                 succeed(FeedResponse.page(List.of(), request.slot(), request.index()));
             } else if (stage == Stage.AWAITS_PEER && isDue) {
                 fetching.remove(id);
-                askNext();
+                requestNext();
             }
         }
 

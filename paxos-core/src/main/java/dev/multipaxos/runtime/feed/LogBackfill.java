@@ -62,13 +62,13 @@ public final class LogBackfill {
 
     /** Must be called before the protocol learns that a snapshot was installed. */
     public void onInstalling(long slot) {
-        suspect(parts.log().journal().vouchedUpTo() + 1, slot);
+        suspect(parts.log().journal().durablyChosenUpTo() + 1, slot);
         publish(firstNeeded());
     }
 
     /** Checks the whole retained log again, because the journal is corrupt somewhere. */
     public void onJournalDamaged() {
-        suspect(1, parts.log().journal().vouchedUpTo());
+        suspect(1, parts.log().journal().durablyChosenUpTo());
     }
 
     private void suspect(long first, long last) {
@@ -80,7 +80,7 @@ public final class LogBackfill {
         return copiedSlot != 0;
     }
 
-    /** {@return whether {@link #sweep} has nothing to do before the next event} */
+    /** {@return whether {@link #advanceSearch} has nothing to do before the next event} */
     public boolean isIdle() {
         return !isCopying() && (search == null || search.isPaused());
     }
@@ -92,7 +92,7 @@ public final class LogBackfill {
     }
 
     /** Starts, repeats or ends the search for the next page. Called periodically, and after each page. */
-    public void sweep() {
+    public void advanceSearch() {
         long first = firstNeeded();
         if (search != null && (first == 0 || isSpaceLow() || (search.isPaused() && search.fromSlot() != first))) {
             search.end();
@@ -109,7 +109,7 @@ public final class LogBackfill {
             search = new LogSearch(request, parts.log(), parts.peers(), pageSize, parts.clock(), alpha, this::onFound);
         }
         if (search != null) {
-            search.sweep();
+            search.checkTimeouts();
         }
         publish(first);
     }
@@ -183,7 +183,7 @@ public final class LogBackfill {
         parts.journal().backfill(first, last, fetched, loop -> {
             gaps = gaps.without(first, last);
             isWriting = false;
-            sweep();
+            advanceSearch();
         });
     }
 

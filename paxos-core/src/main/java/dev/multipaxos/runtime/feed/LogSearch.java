@@ -45,12 +45,12 @@ final class LogSearch {
     private final Receiver receiver;
     private final long id; // All requests share the id, so that a late response still counts.
     private final LogEvidence evidence;
-    private final ArrayDeque<Integer> unasked = new ArrayDeque<>();
-    private int asked; // The member whose page is awaited; 0 between two rounds.
-    private long askedNanos;
+    private final ArrayDeque<Integer> untried = new ArrayDeque<>();
+    private int awaitedMember; // The member whose page is awaited; 0 between two rounds.
+    private long requestedNanos;
     private long timeoutNanos = TIMEOUT_NANOS;
-    private long begunNanos;
-    private boolean isOver;
+    private long startNanos;
+    private boolean isDone;
 
     LogSearch(
             LogRequest request,
@@ -70,8 +70,8 @@ final class LogSearch {
         this.receiver = receiver;
         this.id = peers.nextId();
         this.evidence = new LogEvidence(request.fromSlot());
-        this.begunNanos = clock.nowNanos();
-        this.askedNanos = begunNanos - PAUSE_NANOS;
+        this.startNanos = clock.nowNanos();
+        this.requestedNanos = startNanos - PAUSE_NANOS;
     }
 
     long fromSlot() {
@@ -80,7 +80,7 @@ final class LogSearch {
 
     /** {@return whether the search waits for its next round} */
     boolean isPaused() {
-        return asked == 0;
+        return awaitedMember == 0;
     }
 
     /** {@return whether the member should stop waiting for the slot} The search continues, but slowly. */
@@ -88,7 +88,7 @@ final class LogSearch {
         List<Integer> silent = silentMembers();
         return evidence.hasPageOf(replica.self())
                 && silent.stream().noneMatch(peers::isReachable)
-                && clock.nowNanos() - begunNanos >= (silent.isEmpty() ? LACKING_NANOS : UNREACHABLE_NANOS);
+                && clock.nowNanos() - startNanos >= (silent.isEmpty() ? LACKING_NANOS : UNREACHABLE_NANOS);
     }
 
     /** {@return the other members that have not responded, and so may have the slot} */
@@ -96,38 +96,38 @@ final class LogSearch {
         return peers.members().stream().filter(one -> !evidence.hasPageOf(one)).toList();
     }
 
-    void sweep() {
+    void checkTimeouts() {
         long nowNanos = clock.nowNanos();
         if (replica.knownUpTo() - log.apply().finishedUpTo() > alpha && !isHopeless()) {
-            begunNanos = nowNanos; // The slots that this member has yet to execute may move the cursor.
+            startNanos = nowNanos; // The slots that this member has yet to execute may move the cursor.
         }
-        if (!isPaused() && nowNanos - askedNanos >= timeoutNanos) {
+        if (!isPaused() && nowNanos - requestedNanos >= timeoutNanos) {
             timeoutNanos = Math.min(2 * timeoutNanos, TIMEOUT_NANOS_MAX);
-            askNext();
-        } else if (isPaused() && nowNanos - askedNanos >= (isHopeless() ? HOPELESS_PAUSE_NANOS : PAUSE_NANOS)) {
+            requestNext();
+        } else if (isPaused() && nowNanos - requestedNanos >= (isHopeless() ? HOPELESS_PAUSE_NANOS : PAUSE_NANOS)) {
             Set<Integer> members = peers.members();
-            unasked.add(replica.self());
+            untried.add(replica.self());
             if (members.remove(pageSize.source())) {
-                unasked.add(pageSize.source());
+                untried.add(pageSize.source());
             }
             // The leader comes last, because its links carry the commands.
             boolean hasLeader = members.remove(replica.leader());
-            unasked.addAll(members);
+            untried.addAll(members);
             if (hasLeader) {
-                unasked.add(replica.leader());
+                untried.add(replica.leader());
             }
-            askNext();
+            requestNext();
         }
     }
 
-    private void askNext() {
-        askedNanos = clock.nowNanos();
+    private void requestNext() {
+        requestedNanos = clock.nowNanos();
         do {
-            asked = unasked.isEmpty() ? 0 : unasked.remove();
-        } while (asked != 0 && !ask(asked));
+            awaitedMember = untried.isEmpty() ? 0 : untried.remove();
+        } while (awaitedMember != 0 && !sendRequest(awaitedMember));
     }
 
-    private boolean ask(int member) {
+    private boolean sendRequest(int member) {
         return member == replica.self()
                 ? log.inspect(request, page -> peers.onLoop(() -> onPage(member, page)))
                 : peers.isReachable(member) && peers.request(member, id, request.encode());
@@ -158,7 +158,7 @@ final class LogSearch {
     }
 
     private void onPage(int member, LogPage page) {
-        if (isOver) {
+        if (isDone) {
             return;
         }
         evidence.add(member, page);
@@ -166,17 +166,17 @@ final class LogSearch {
         List<Value> values = evidence.values(request.toSlot(), replica.register(), alpha);
         if (!values.isEmpty()) {
             if (member != replica.self()) {
-                pageSize.onPage(member, member == asked ? clock.nowNanos() - askedNanos : timeoutNanos);
+                pageSize.onPage(member, member == awaitedMember ? clock.nowNanos() - requestedNanos : timeoutNanos);
             }
             end();
             receiver.onFound(fromSlot(), values, inJournal);
-        } else if (member == asked) {
-            askNext();
+        } else if (member == awaitedMember) {
+            requestNext();
         }
     }
 
     /** Ignores the pages that are still to come. */
     void end() {
-        isOver = true;
+        isDone = true;
     }
 }

@@ -6,25 +6,25 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.calls.AdminHandler;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.LogPart;
 import java.util.List;
@@ -99,53 +99,55 @@ final class AdminService implements AdminHandler {
     }
 
     @Override
-    public void operate(long connection, Operate asked) {
-        switch (asked.task()) {
-            case STATUS -> sendResponse(connection, done(asked, 0, Bytes.utf8(StatusText.write(status.get()))));
-            case HAND_OVER -> handOver(connection, asked);
-            case SNAPSHOT -> ensureSnapshot(connection, asked);
-            case SNAPSHOT_PART -> copySnapshot(connection, asked);
-            case ROTATE_KEYS -> sendResponse(connection, rotations.respond(asked));
-            case LOG -> copyLog(connection, asked);
-            case READ_INDEX -> readIndex(connection, asked);
+    public void handle(long connection, AdminRequest request) {
+        switch (request.task()) {
+            case STATUS -> sendResponse(connection, done(request, 0, Bytes.utf8(StatusText.write(status.get()))));
+            case TRANSFER_LEADERSHIP -> transferLeadership(connection, request);
+            case SNAPSHOT -> ensureSnapshot(connection, request);
+            case SNAPSHOT_PART -> copySnapshot(connection, request);
+            case ROTATE_KEYS -> sendResponse(connection, rotations.respond(request));
+            case LOG -> copyLog(connection, request);
+            case READ_INDEX -> readIndex(connection, request);
             case RENEW_LEASE, END_LEASE ->
-                sendResponse(connection, parts.transfers().lease(asked));
+                sendResponse(connection, parts.transfers().lease(request));
         }
     }
 
-    private static Operated done(Operate asked, long slot, Bytes body) {
-        return new Operated(asked.id(), Status.OK, slot, 0, 0, body);
+    private static AdminResponse done(AdminRequest request, long slot, Bytes body) {
+        return new AdminResponse(request.id(), Status.OK, slot, 0, 0, body);
     }
 
     /** Sends a response. Any thread may call this. */
-    private void sendResponse(long connection, Operated answer) {
-        ClientOutcomes.reply(parts.mailbox(), connection, answer);
+    private void sendResponse(long connection, AdminResponse response) {
+        ClientOutcomes.reply(parts.mailbox(), connection, response);
     }
 
-    private void refuse(long connection, Operate asked, Throwable why) {
-        sendResponse(connection, new Operated(asked.id(), Status.QUERY_FAILED, String.valueOf(why.getMessage())));
+    private void refuse(long connection, AdminRequest request, Throwable why) {
+        sendResponse(
+                connection, new AdminResponse(request.id(), Status.QUERY_FAILED, String.valueOf(why.getMessage())));
     }
 
-    private void postpone(long connection, Operate asked) {
+    private void postpone(long connection, AdminRequest request) {
         sendResponse(
                 connection,
-                new Operated(asked.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests"));
+                new AdminResponse(
+                        request.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests"));
     }
 
-    private void handOver(long connection, Operate asked) {
+    private void transferLeadership(long connection, AdminRequest request) {
         if (!requestBudget.enterReserved(0)) {
-            postpone(connection, asked);
+            postpone(connection, request);
             return;
         }
         long timeoutNanos =
                 TRANSFER_TIMEOUT_NANOS + leadership.leadershipTransfers().networkNanos();
         TransferLeadershipCall call =
-                new TransferLeadershipCall(requestBudget, asked.node(), clock.nowNanos() + timeoutNanos);
+                new TransferLeadershipCall(requestBudget, request.node(), clock.nowNanos() + timeoutNanos);
         CompletableFuture<Void> unused = call.future().handle((leader, failure) -> {
             if (failure == null) {
-                sendResponse(connection, done(asked, leader, Bytes.EMPTY));
+                sendResponse(connection, done(request, leader, Bytes.EMPTY));
             } else {
-                refuse(connection, asked, failure);
+                refuse(connection, request, failure);
             }
             return null;
         });
@@ -156,9 +158,9 @@ final class AdminService implements AdminHandler {
      * Waits until this node has executed every command that was acknowledged before the request, and then responds with
      * the last executed slot.
      */
-    private void readIndex(long connection, Operate asked) {
+    private void readIndex(long connection, AdminRequest request) {
         if (!barriers.enter(1, 0)) {
-            postpone(connection, asked);
+            postpone(connection, request);
             return;
         }
         ReadCall<Long> read = new ReadCall<>(
@@ -168,45 +170,45 @@ final class AdminService implements AdminHandler {
                 clock.nowNanos() + READ_INDEX_NANOS);
         CompletableFuture<Void> unused = read.future().handle((slot, failure) -> {
             if (failure == null) {
-                sendResponse(connection, done(asked, slot, Bytes.EMPTY));
+                sendResponse(connection, done(request, slot, Bytes.EMPTY));
             } else {
-                refuse(connection, asked, failure);
+                refuse(connection, request, failure);
             }
             return null;
         });
         parts.reads().add(read.terms().guarantee(), read);
     }
 
-    private Operated snapshotPending(Operate asked) {
+    private AdminResponse snapshotPending(AdminRequest request) {
         // Add 1, because the value 0 is reserved for earlier library versions, which do not report their progress.
         long progress = parts.snapshots().writes() + 1;
-        return new Operated(
-                asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));
+        return new AdminResponse(
+                request.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));
     }
 
     /**
      * Responds with a snapshot that covers the requested slot. If there is no such snapshot, starts taking one and
      * responds that the snapshot is pending.
      */
-    private void ensureSnapshot(long connection, Operate asked) {
+    private void ensureSnapshot(long connection, AdminRequest request) {
         CompletableFuture<Long> last = snapshot;
         long newest = parts.snapshots().availableSlot();
         boolean isDeleted = newest < parts.snapshots().view().slot();
-        if (newest > 0 && newest >= asked.slot()) {
-            copySnapshot(connection, asked);
-        } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= asked.slot()) {
+        if (newest > 0 && newest >= request.slot()) {
+            copySnapshot(connection, request);
+        } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= request.slot()) {
             snapshot = null; // the next request retries
             CompletableFuture<Void> unused = last.handle((slot, failure) -> {
-                refuse(connection, asked, failure);
+                refuse(connection, request, failure);
                 return null;
             });
-        } else if (last != null && last.isDone() && snapshotReaches >= asked.slot() && !isDeleted) {
-            copySnapshot(connection, asked); // the response reports why no snapshot is available
+        } else if (last != null && last.isDone() && snapshotReaches >= request.slot() && !isDeleted) {
+            copySnapshot(connection, request); // the response reports why no snapshot is available
         } else {
             if (last == null || last.isDone()) {
                 takeSnapshot();
             }
-            sendResponse(connection, snapshotPending(asked));
+            sendResponse(connection, snapshotPending(request));
         }
     }
 
@@ -216,38 +218,38 @@ final class AdminService implements AdminHandler {
         SnapshotCall call = new SnapshotCall(node, one);
         snapshot = call.future();
         snapshotReaches = parts.apply().shownUpTo();
-        parts.snapshots().ask(call);
+        parts.snapshots().requestSnapshot(call);
     }
 
-    private void copySnapshot(long connection, Operate asked) {
-        if (!parts.transfers().copy(asked, answer -> sendResponse(connection, answer))) {
-            postpone(connection, asked);
+    private void copySnapshot(long connection, AdminRequest request) {
+        if (!parts.transfers().copy(request, response -> sendResponse(connection, response))) {
+            postpone(connection, request);
         }
     }
 
-    private void copyLog(long connection, Operate asked) {
-        long upTo = parts.storage().writer().vouchedUpTo();
-        long from = Math.max(1, asked.slot());
+    private void copyLog(long connection, AdminRequest request) {
+        long upTo = parts.storage().writer().durablyChosenUpTo();
+        long from = Math.max(1, request.slot());
         if (from > upTo) {
-            sendResponse(connection, done(asked, upTo, Bytes.EMPTY));
+            sendResponse(connection, done(request, upTo, Bytes.EMPTY));
             return;
         }
         long to = Math.min(upTo, from + Math.min(SLOTS_MAX, frameBytesMax / SHARE / HEAD_BYTES) - 1);
-        int maxBytes = Math.min(asked.maxBytes(), frameBytesMax / SHARE);
+        int maxBytes = Math.min(request.maxBytes(), frameBytesMax / SHARE);
         if (!parts.reader()
-                .copy(from, to, maxBytes, values -> sendResponse(connection, log(asked, from, upTo, values)))) {
-            postpone(connection, asked);
+                .copy(from, to, maxBytes, values -> sendResponse(connection, log(request, from, upTo, values)))) {
+            postpone(connection, request);
         }
     }
 
-    private Operated log(Operate asked, long from, long upTo, List<Value> values) {
+    private AdminResponse log(AdminRequest request, long from, long upTo, List<Value> values) {
         if (values.isEmpty()) {
-            return new Operated(
-                    asked.id(),
+            return new AdminResponse(
+                    request.id(),
                     Status.OUTSIDE_WINDOW,
                     "the log of node " + node + " does not reach back to slot " + from);
         }
-        parts.transfers().onLogCopied(asked.lease(), from + values.size());
-        return done(asked, upTo, LogPart.encode(from, values));
+        parts.transfers().onLogCopied(request.lease(), from + values.size());
+        return done(request, upTo, LogPart.encode(from, values));
     }
 }

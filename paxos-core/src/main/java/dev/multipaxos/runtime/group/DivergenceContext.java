@@ -10,7 +10,7 @@ import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +38,7 @@ record DivergenceContext(
     }
 
     @Override
-    public void broadcast(CopyDigest digest) {
+    public void broadcast(ReplicaDigest digest) {
         for (int node : connected.get()) {
             if (hasState(node) && handshake.levels(node).covers(FeatureLevels.COPIES)) {
                 outbox.send(node, digest);

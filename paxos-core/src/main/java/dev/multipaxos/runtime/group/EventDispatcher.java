@@ -12,11 +12,11 @@ import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
@@ -76,12 +76,12 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             Outbox outbox,
             Handshake handshake,
             AddressBook addresses,
-            BootstrapBarrier founding,
+            BootstrapBarrier bootstrapBarrier,
             Batcher batcher,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
-            MemberRequests memberRequests,
+            ServiceRequestHandler serviceRequests,
             ClientService clients,
             Snapshots snapshots,
             TransferJob transfers,
@@ -141,11 +141,11 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onSnapshotWanted(SnapshotCall call) {
-        parts.snapshots().ask(call);
+        parts.snapshots().requestSnapshot(call);
     }
 
     @Override
-    public void onHandOver(TransferLeadershipCall call) {
+    public void onTransferLeadership(TransferLeadershipCall call) {
         leadership.leadershipTransfers().add(call);
     }
 
@@ -207,12 +207,12 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onHandshakeCompleted(PeerGate.HandshakeCompleted member) {
         Hello.Member hello = member.hello();
-        PeerStorageRecord news = parts.handshake().recordToPersist(hello.from());
-        if (news != null) {
-            parts.storage().noteNow(news, parts.replica().promised());
+        PeerStorageRecord record = parts.handshake().recordToPersist(hello.from());
+        if (record != null) {
+            parts.storage().noteNow(record, parts.replica().promised());
         }
         parts.addresses().learnFromHandshake(hello.contact());
-        if (parts.founding().isOver()) {
+        if (parts.bootstrapBarrier().isDone()) {
             parts.driver().handle(new Input.Met(hello.from(), hello.storageId()));
         }
     }
@@ -233,7 +233,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
      */
     @Override
     public void onExcluded(Hello.Refusal refusal) {
-        StorageRefused refused = parts.founding().judge(refusal);
+        StorageRefused refused = parts.bootstrapBarrier().judge(refusal);
         if (refused == null) {
             return;
         }
@@ -264,13 +264,13 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             }
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
-            parts.memberRequests().onConnected(peer.node());
+            parts.serviceRequests().onConnected(peer.node());
             leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
             parts.outbox().links().onDisconnected(peer.node());
             parts.addresses().lost(peer.node());
-            parts.memberRequests().onDisconnected(peer.node());
+            parts.serviceRequests().onDisconnected(peer.node());
             parts.listener().peerDisconnected(peer.node());
         }
     }
@@ -299,7 +299,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (record instanceof PeerStorageRecord peer) {
             parts.handshake().pinned(peer);
         } else if (record instanceof BootstrapConfirmedRecord) {
-            parts.founding().confirmed();
+            parts.bootstrapBarrier().confirmed();
         } else if (record instanceof LeaseLimit limit) {
             parts.driver().handle(new Input.MayGrantLeases(limit.nanos()));
         }
@@ -324,7 +324,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     // ---- the state machine
 
     @Override
-    public void onNotAnswered(ReadTask read) {
+    public void onReadDiscarded(ReadTask read) {
         parts.reads().add(Guarantee.LINEARIZABLE, read);
     }
 

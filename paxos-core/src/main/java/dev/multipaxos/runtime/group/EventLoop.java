@@ -7,10 +7,11 @@ import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.calls.SnapshotCall;
+import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.feed.LogBackfill;
@@ -20,7 +21,6 @@ import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.OutOfLine;
@@ -69,13 +69,13 @@ public final class EventLoop {
             FlowControl flow,
             Handshake handshake,
             Supplier<Set<Integer>> connected,
-            BootstrapBarrier founding,
+            BootstrapBarrier bootstrapBarrier,
             Batcher batcher,
             Forwarder forwarder,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
-            MemberRequests memberRequests,
+            ServiceRequestHandler serviceRequests,
             Snapshots snapshots,
             DivergenceDetector divergenceDetector,
             FeatureLevelUpgrade featureLevelUpgrade) {}
@@ -94,7 +94,7 @@ public final class EventLoop {
     private final Monitors monitors;
     private final PeerMessageDispatcher frames;
     private final EventDispatcher eventDispatcher;
-    private final BooleanSupplier mayAskMembers = this::mayAskMembers; // allocated once, not per turn
+    private final BooleanSupplier mayReadFromQuorum = this::mayReadFromQuorum; // allocated once, not per turn
     private final ApplyStallDetector execution = new ApplyStallDetector();
 
     private Participation participation = Participation.FULL;
@@ -187,7 +187,7 @@ public final class EventLoop {
         long executed = parts.apply().executedUpTo();
         List<LoopEvent<? super EventDispatcher>> arrived = mailbox.drain();
         if (hasLeases) {
-            noticeTime(); // the time must be read after all these events have arrived
+            updateTime(); // the time must be read after all these events have arrived
         }
         if (awaitingJoin != null && awaitingJoin.releaseTo(eventDispatcher)) {
             awaitingJoin = null;
@@ -197,7 +197,7 @@ public final class EventLoop {
             if (awaitingJoin == null || !awaitingJoin.hold(loopEvent)) {
                 loopEvent.deliverTo(eventDispatcher);
             }
-            hasOthers |= !(loopEvent instanceof PeerGate.PeerFrame) || frames.wasEdge();
+            hasOthers |= !(loopEvent instanceof PeerGate.PeerFrame) || frames.wasControlMessage();
         }
         driver.durable(parts.storage().writer().durable());
         if (executed != reportedExecuted) {
@@ -209,20 +209,20 @@ public final class EventLoop {
 
     /** Reacts to changes of the feature levels, the members and the disk. */
     public void pollMonitors() {
-        monitors.levels().notice();
-        monitors.members().notice();
-        admissionControl.notice();
+        monitors.levels().poll();
+        monitors.members().poll();
+        admissionControl.poll();
     }
 
     /** Ends a turn: submits the pending calls, and passes the output to the other threads. */
     public void submitAndFlush() {
-        leadership.notice();
-        leadership.leadershipTransfers().notice();
+        leadership.poll();
+        leadership.leadershipTransfers().poll();
         submit();
         // A promise to a candidate ends this node's lease. Publish the lease state before such a promise is sent.
         lease.heldUntil(replica.leaseUntil());
         OutOfLine.run(driver::endTurn);
-        leadership.notice();
+        leadership.poll();
         while (submit()) { // records that became durable have freed capacity
             OutOfLine.run(driver::endTurn);
         }
@@ -230,7 +230,7 @@ public final class EventLoop {
         push();
     }
 
-    private void noticeTime() {
+    private void updateTime() {
         long leaseNow = lease.now();
         driver.handle(new Input.Now(leaseNow));
         LeaseLimit limit = lease.toNote(leaseNow);
@@ -244,10 +244,10 @@ public final class EventLoop {
      * may perform the journal write.
      */
     private void push() {
-        parts.apply().handOver();
-        parts.check().handOver();
+        parts.apply().flush();
+        parts.check().flush();
         parts.outbox().flush();
-        parts.storage().handOver();
+        parts.storage().flush();
     }
 
     /**
@@ -255,14 +255,14 @@ public final class EventLoop {
      * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support such
      * reads, which earlier library versions do not.
      */
-    private boolean mayAskMembers() {
+    private boolean mayReadFromQuorum() {
         return mayRunProtocol()
                 && parts.connected().get().stream()
                         .allMatch(node -> parts.handshake().levels(node).covers(FeatureLevels.READS));
     }
 
     private boolean mayRunProtocol() {
-        return parts.founding().isOver() && !participation.holdsSoleMember();
+        return parts.bootstrapBarrier().isDone() && !participation.holdsSoleMember();
     }
 
     /** Submits the pending calls, and returns whether values were proposed. */
@@ -272,7 +272,7 @@ public final class EventLoop {
             parts.proposals().submit(leadership, nowNanos);
         }
         parts.forwarder().flush(leadership.leader(), nowNanos);
-        parts.reads().ask(driver, mayAskMembers, nowNanos);
+        parts.reads().requestReadIndex(driver, mayReadFromQuorum, nowNanos);
         if (admissionControl.holdsProposals(nowNanos)) {
             parts.batcher().blocked(nowNanos);
             return false;
@@ -293,7 +293,7 @@ public final class EventLoop {
         for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
             driver.handle(TICK);
         }
-        parts.founding().ask(nowNanos);
+        parts.bootstrapBarrier().sendRequests(nowNanos);
         long finished = parts.apply().finishedUpTo();
         boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
         long progress = finished + monitors.fitness().finishedCommands(nowNanos);
@@ -302,21 +302,21 @@ public final class EventLoop {
     }
 
     /** Checks deadlines and retries requests whose responses were lost. Called periodically. */
-    public void sweep(long nowNanos) {
+    public void checkTimeouts(long nowNanos) {
         expireCalls(nowNanos);
         parts.apply().flushLazyTasks();
-        parts.snapshots().sweep();
-        parts.flow().sweep(replica);
+        parts.snapshots().startIfDue();
+        parts.flow().maintain(replica);
         parts.featureLevelUpgrade().scheduleCheck();
         if (!admissionControl.holdsForwards()) {
             leadership.retry();
         }
-        parts.divergenceDetector().sweep(nowNanos);
+        parts.divergenceDetector().checkTimeouts(nowNanos);
         parts.leaderCalls().retry(nowNanos);
-        monitors.fitness().sweep(nowNanos);
-        monitors.changes().sweep(nowNanos);
-        monitors.witnessSnapshots().sweep(nowNanos);
-        monitors.backfill().sweep();
+        monitors.fitness().check(nowNanos);
+        monitors.changes().checkTimeouts(nowNanos);
+        monitors.witnessSnapshots().requestIfDue(nowNanos);
+        monitors.backfill().advanceSearch();
     }
 
     /** Sends the probes that are due. Called periodically if this member owns the process's connections. */
@@ -339,20 +339,20 @@ public final class EventLoop {
             }
         }
         mailbox.forget(
-                loopEvent -> loopEvent instanceof Call<?> call && call.isOver()); // their budget has been released
+                loopEvent -> loopEvent instanceof Call<?> call && call.isDone()); // their budget has been released
     }
 
     private void expireCalls(long nowNanos) {
         if (awaitingJoin != null) {
             awaitingJoin.expire(nowNanos);
         }
-        if (parts.proposals().sweep(nowNanos)) {
+        if (parts.proposals().checkTimeouts(nowNanos)) {
             parts.batcher().forgetEnded();
         }
-        parts.reads().sweep(nowNanos);
-        parts.leaderCalls().sweep(nowNanos);
-        parts.memberRequests().sweep(nowNanos);
-        leadership.leadershipTransfers().sweep(nowNanos);
+        parts.reads().checkTimeouts(nowNanos);
+        parts.leaderCalls().checkTimeouts(nowNanos);
+        parts.serviceRequests().checkTimeouts(nowNanos);
+        leadership.leadershipTransfers().checkTimeouts(nowNanos);
     }
 
     // ---- shutdown
@@ -365,7 +365,7 @@ public final class EventLoop {
         parts.proposals().failAll(stopReason);
         parts.reads().failAll(stopReason);
         parts.leaderCalls().failAll(stopReason);
-        parts.memberRequests().abandonAll();
+        parts.serviceRequests().abandonAll();
         leadership.leadershipTransfers().failAll(stopReason);
         parts.snapshots().failAll(stopReason);
         monitors.changes().failAll(stopReason.exception(false));

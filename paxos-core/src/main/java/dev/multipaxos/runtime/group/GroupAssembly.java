@@ -18,13 +18,17 @@ import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.LocalAdmission;
-import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.calls.SessionProtection;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.clock.LeaseClock;
+import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.clock.SessionGrace;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.environment.Environment;
@@ -56,20 +60,16 @@ import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.leadership.PeerProgress;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.config.GroupConfig;
-import dev.multipaxos.runtime.clock.LeaseClock;
-import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.runtime.clock.SessionGrace;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import dev.multipaxos.runtime.membership.MemberChanges;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureGuard;
@@ -145,12 +145,12 @@ public final class GroupAssembly {
     private final LogReader reader;
 
     private final PendingReads reads;
-    private final MemberRequests memberRequests;
+    private final ServiceRequestHandler serviceRequests;
     private final LeaderCalls leaderCalls;
     private final Driver driver;
     private final Batcher batcher;
     private final Snapshots snapshots;
-    private final BootstrapBarrier founding;
+    private final BootstrapBarrier bootstrapBarrier;
     private final FeatureLevelUpgrade featureLevelUpgrade;
     private final TurnClock clock;
     private final Leadership leadership;
@@ -238,17 +238,17 @@ public final class GroupAssembly {
         if (!environment.renewsIdleSession()) {
             proposals.letSessionLapse();
         }
-        outcomes = new ClientOutcomes(gatheredBytesMax(), answerBytesMax(), mailbox);
+        outcomes = new ClientOutcomes(gatheredBytesMax(), responseBytesMax(), mailbox);
         check = new CommandCheck(mailbox);
         admission = new CommandAdmission<>(settings, execution, environment.isHosted(), this::valueBytesMax);
         SnapshotStore snapshotStore = snapshotStore();
         enableViews();
         ApplyTimer applyTimer = new ApplyTimer(slots, time);
         SessionProtection protection =
-                new SessionProtection(execution.levels()::now, execution::answerBytes, this::wantSessions);
+                new SessionProtection(execution.levels()::now, execution::resultBytes, this::wantSessions);
         apply = new Applier(
                 applyTimer,
-                new SnapshotRestorer(snapshotStore, identity.founding(), execution),
+                new SnapshotRestorer(snapshotStore, identity.bootstrapConfig(), execution),
                 recoveredState.durable().executed(),
                 new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes, protection::onResult),
                 mailbox,
@@ -256,7 +256,7 @@ public final class GroupAssembly {
                 time::nanoTime);
         apply.begin(recoveredState.initialSnapshotState().snapshot().slot());
 
-        snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
+        snapshotJob = new SnapshotJob(node, identity.bootstrapConfig(), snapshotStore, mailbox, time, meters);
         transfers = transfers(wiring, snapshotStore);
         if (settings.stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {
             // Delete the snapshot files whose slots are already durable in the state machine's own store, such as the
@@ -273,8 +273,8 @@ public final class GroupAssembly {
 
         reads = new PendingReads(outbox, apply, lease, retryNanos(), heartbeatNanos(), identity.firstNumber());
         ServicePeers peers = new ServicePeers(handshake, outbox);
-        memberRequests = memberRequests(peers);
-        leaderCalls = new LeaderCalls(node, peers, memberRequests, mailbox, time, identity.firstNumber());
+        serviceRequests = serviceRequests(peers);
+        leaderCalls = new LeaderCalls(node, peers, serviceRequests, mailbox, time, identity.firstNumber());
         driver = driver(wiring, recoveredState);
         Replica replica = driver.replica();
         Supplier<Set<Integer>> connected = gate::connected;
@@ -282,7 +282,7 @@ public final class GroupAssembly {
         ClusterFeatureLevels levels = execution.levels();
         batcher = batcher(wiring);
         batcher.protectSessions(protection);
-        founding = founding(recoveredState);
+        bootstrapBarrier = bootstrapBarrier(recoveredState);
         Forwarder forwarder = new Forwarder(
                 node,
                 batchBytes,
@@ -393,7 +393,7 @@ public final class GroupAssembly {
                         new RequestBudget(settings.limits().pendingCalls(), 0),
                         time),
                 identity.cluster(),
-                identity.founding().origin() != null || wiring.isRestored(),
+                identity.bootstrapConfig().origin() != null || wiring.isRestored(),
                 seed);
         feed = feed(metadata, recoveredState);
         clients.setFeed(feed::serve);
@@ -412,7 +412,7 @@ public final class GroupAssembly {
                                 reads,
                                 clients,
                                 handshake,
-                                founding,
+                                bootstrapBarrier,
                                 addresses,
                                 admissionControl.disks(),
                                 connected,
@@ -441,12 +441,12 @@ public final class GroupAssembly {
                         handshake,
                         addresses,
                         connected,
-                        founding,
+                        bootstrapBarrier,
                         forwarder,
                         proposals,
                         reads,
                         leaderCalls,
-                        memberRequests,
+                        serviceRequests,
                         feed,
                         transfers,
                         divergenceDetector,
@@ -467,12 +467,12 @@ public final class GroupAssembly {
                         outbox,
                         handshake,
                         addresses,
-                        founding,
+                        bootstrapBarrier,
                         batcher,
                         proposals,
                         reads,
                         leaderCalls,
-                        memberRequests,
+                        serviceRequests,
                         clients,
                         snapshots,
                         transfers,
@@ -499,13 +499,13 @@ public final class GroupAssembly {
                         flow,
                         handshake,
                         connected,
-                        founding,
+                        bootstrapBarrier,
                         batcher,
                         forwarder,
                         proposals,
                         reads,
                         leaderCalls,
-                        memberRequests,
+                        serviceRequests,
                         snapshots,
                         divergenceDetector,
                         featureLevelUpgrade),
@@ -534,7 +534,9 @@ public final class GroupAssembly {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);
         book.learnAll(recoveredState.journalMetadata().contacts());
         book.learnAll(start.contacts());
-        identity.founding().members().forEach(founder -> book.learn(new Contact(founder.node(), founder.address(), 0)));
+        identity.bootstrapConfig()
+                .members()
+                .forEach(member -> book.learn(new Contact(member.node(), member.address(), 0)));
         return book;
     }
 
@@ -551,10 +553,10 @@ public final class GroupAssembly {
      * derived from the cluster's initial frame limit, which every client accepts.
      */
     private int gatheredBytesMax() {
-        return identity.founding().frameBytesMax() - ProtocolNumbers.FRAME_OVERHEAD_BYTES;
+        return identity.bootstrapConfig().frameBytesMax() - ProtocolNumbers.FRAME_OVERHEAD_BYTES;
     }
 
-    private int answerBytesMax() {
+    private int responseBytesMax() {
         return settings.limits().frameBytes() - ProtocolNumbers.FRAME_OVERHEAD_BYTES;
     }
 
@@ -565,9 +567,9 @@ public final class GroupAssembly {
                 session, () -> random.nextLong() | Long.MIN_VALUE, retryNanos(), wiring.sessions(), time.nanoTime());
     }
 
-    private MemberRequests memberRequests(ServicePeers peers) {
-        return new MemberRequests(
-                new MemberRequests.Parts(
+    private ServiceRequestHandler serviceRequests(ServicePeers peers) {
+        return new ServiceRequestHandler(
+                new ServiceRequestHandler.Parts(
                         peers,
                         mailbox,
                         requestBudget,
@@ -615,7 +617,7 @@ public final class GroupAssembly {
         Replica replica = new Replica(
                 node,
                 identity.storageId(),
-                wiring.configuration(ProtocolNumbers.configuration(identity.founding())),
+                wiring.configuration(ProtocolNumbers.configuration(identity.bootstrapConfig())),
                 wiring.parameters(ProtocolNumbers.parameters(
                         settings, identity, execution.levels().now())),
                 recoveredState.durable());
@@ -649,10 +651,10 @@ public final class GroupAssembly {
                         environment.listener()));
     }
 
-    private BootstrapBarrier founding(RecoveredState recoveredState) {
+    private BootstrapBarrier bootstrapBarrier(RecoveredState recoveredState) {
         return new BootstrapBarrier(
                 identity,
-                founder -> outbox.send(founder, new ControlMessage.PinRequest()),
+                member -> outbox.send(member, new ControlMessage.PinRequest()),
                 recoveredState.confirmed(),
                 heartbeatNanos(),
                 time.nanoTime());
@@ -663,7 +665,8 @@ public final class GroupAssembly {
     }
 
     private Batcher batcher(Wiring wiring) {
-        LogClock logClock = environment.logClock(execution::logTimeMillis, execution::timerMillis, apply::askSessions);
+        LogClock logClock =
+                environment.logClock(execution::logTimeMillis, execution::timerMillis, apply::requestSessions);
         int largestBytes =
                 Math.max(batchBytes, identity.valueBytes(execution.levels().now()));
         SessionGrace grace = new SessionGrace(
@@ -697,7 +700,7 @@ public final class GroupAssembly {
         LogBackfill backfill = new LogBackfill(
                 new LogBackfill.Parts(log, driver, storage, transfers, peers, clock),
                 recoveredState.lost(),
-                identity.founding().alpha());
+                identity.bootstrapConfig().alpha());
         return new FeedService(
                 new FeedService.Parts(log, proposer, reads, mailbox, peers, backfill, requestBudget, clock),
                 identity.cluster());
@@ -709,7 +712,7 @@ public final class GroupAssembly {
                 addresses::members,
                 batchBytes,
                 gatheredBytesMax(),
-                answerBytesMax(),
+                responseBytesMax(),
                 new ClientService.Parts(
                         execution,
                         mailbox,
@@ -790,15 +793,15 @@ public final class GroupAssembly {
     private final class JournalContext implements JournalJob.Context {
 
         @Override
-        public boolean isCalm() {
+        public boolean hasNoOtherWork() {
             Replica replica = driver.replica();
-            return replica.top() - replica.chosenUpTo() <= 1 && !reads.isAsking();
+            return replica.top() - replica.chosenUpTo() <= 1 && !reads.hasRequestInFlight();
         }
 
         @Override
-        public void handOver() {
-            apply.handOver();
-            check.handOver();
+        public void flush() {
+            apply.flush();
+            check.flush();
         }
 
         @Override
@@ -908,7 +911,7 @@ public final class GroupAssembly {
 
     /** {@return the value of {@link dev.multipaxos.NodeStatus.Members#cluster}} */
     String clusterName() {
-        String name = configuredName.isEmpty() ? identity.founding().name() : configuredName;
+        String name = configuredName.isEmpty() ? identity.bootstrapConfig().name() : configuredName;
         return name.isEmpty() ? Long.toHexString(identity.cluster()) : name;
     }
 
@@ -944,8 +947,8 @@ public final class GroupAssembly {
         return snapshots;
     }
 
-    public BootstrapBarrier founding() {
-        return founding;
+    public BootstrapBarrier bootstrapBarrier() {
+        return bootstrapBarrier;
     }
 
     public FeatureLevelUpgrade featureLevelUpgrade() {
@@ -996,8 +999,8 @@ public final class GroupAssembly {
         return feed.backfill();
     }
 
-    MemberRequests memberRequests() {
-        return memberRequests;
+    ServiceRequestHandler serviceRequests() {
+        return serviceRequests;
     }
 
     LeaderCalls leaderCalls() {

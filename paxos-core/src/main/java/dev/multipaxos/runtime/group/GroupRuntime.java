@@ -32,18 +32,18 @@ import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.leadership.TermTracker;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
@@ -93,7 +93,7 @@ public final class GroupRuntime<C, R> {
     // would cost a cache miss for each object.
     private final Mailbox<EventDispatcher> mailbox;
     private final Codec<C> commands;
-    private final Codec<R> answers;
+    private final Codec<R> results;
     private final ClusterFeatureLevels levels;
     private final int node;
     private final int acceptedBytes; // a command of this size is within every limit, now and later
@@ -120,11 +120,12 @@ public final class GroupRuntime<C, R> {
         this.assembly = assemble.apply(this::status);
         this.mailbox = assembly.mailbox();
         this.commands = settings.commands();
-        this.answers = settings.answers();
+        this.results = settings.results();
         this.levels = assembly.execution().levels();
         this.node = settings.node();
         this.acceptedBytes = Math.min(
-                settings.limits().valueBytes(), assembly.identity().founding().valueBytesMax());
+                settings.limits().valueBytes(),
+                assembly.identity().bootstrapConfig().valueBytesMax());
         this.callbacks = environment.callbacks(assembly.apply(), assembly.snapshotJob());
         this.stores = environment.isHosted()
                 ? null
@@ -168,7 +169,7 @@ public final class GroupRuntime<C, R> {
         if (!requestBudget.enter(1, payload.length(), isPriority)) {
             return refused(overloaded());
         }
-        ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, answers, deadlineNanos, bookmark);
+        ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, results, deadlineNanos, bookmark);
         call.setPriority(isPriority);
         call.restrictToTerm(term);
         call.require(requirement);
@@ -258,13 +259,13 @@ public final class GroupRuntime<C, R> {
         } catch (PaxosException.NotExecuted refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        String problem = assembly.memberRequests().sizeProblem("request", payload);
+        String problem = assembly.serviceRequests().sizeProblem("request", payload);
         if (problem != null) {
             return CompletableFuture.failedFuture(new PaxosException.NotExecuted(problem));
         } else if (!requestBudget.enter(1, payload.length())) {
             return refused(overloaded());
         }
-        return enqueue(new LeaderCall<>(requestBudget, payload, settings.answers(), deadline(deadline)));
+        return enqueue(new LeaderCall<>(requestBudget, payload, settings.results(), deadline(deadline)));
     }
 
     /**
@@ -560,16 +561,16 @@ public final class GroupRuntime<C, R> {
                         settings.transport().certificateStatus(),
                         settings.storage().encryption(),
                         Instant.ofEpochMilli(time.currentTimeMillis())))
-                .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
+                .awaitedFounders(why == null ? assembly.bootstrapBarrier().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
                 .ownVersion(settings.version())
                 .joining(why == null ? joining() : "")
                 .unlisted(runsAsNode ? assembly.automaticMembership().unlisted() : List.of())
                 .valueBytes(assembly.valueBytesMax())
                 .origin(
-                        identity.founding().origin() == null
+                        identity.bootstrapConfig().origin() == null
                                 ? ""
-                                : identity.founding().origin().text())
+                                : identity.bootstrapConfig().origin().text())
                 .failure(why == null ? null : why.cause())
                 .build();
     }
@@ -612,7 +613,7 @@ public final class GroupRuntime<C, R> {
         return requestBudget.bytes()
                 + assembly.mailbox().bytes()
                 + assembly.leadership().view().logBytes()
-                + assembly.execution().answerBytes();
+                + assembly.execution().resultBytes();
     }
 
     /**

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.journal.CorruptionReporter;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.session.Sessions;
@@ -61,7 +61,7 @@ public final class GroupStart {
             Execution<C, R> execution = new Execution<>(
                     settings.stateMachine(),
                     settings.commands(),
-                    settings.answers(),
+                    settings.results(),
                     new Sessions(wiring.sessions()),
                     new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrap)),
                     new ChosenMembers(ProtocolNumbers.configuration(bootstrap)));

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,20 +25,20 @@ final class KeyRotationRequests {
         this.start = start;
     }
 
-    Operated respond(Operate request) {
+    AdminResponse respond(AdminRequest request) {
         if (rotation == null || (request.slot() != token && rotation.isDone())) {
             token = request.slot();
             rotation = start.apply(Duration.ofMillis(Math.max(1, request.bytes())));
         }
         if (request.slot() != token || !rotation.isDone()) {
-            return new Operated(request.id(), Status.UNKNOWN, "a key rotation is in progress");
+            return new AdminResponse(request.id(), Status.UNKNOWN, "a key rotation is in progress");
         }
         try {
             rotation.join();
-            return new Operated(request.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
+            return new AdminResponse(request.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
         } catch (CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            return new Operated(request.id(), Status.QUERY_FAILED, String.valueOf(cause.getMessage()));
+            return new AdminResponse(request.id(), Status.QUERY_FAILED, String.valueOf(cause.getMessage()));
         }
     }
 }

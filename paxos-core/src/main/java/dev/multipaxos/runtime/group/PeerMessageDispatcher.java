@@ -4,9 +4,10 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.ServiceRequestHandler;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
@@ -16,7 +17,6 @@ import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
@@ -59,12 +59,12 @@ final class PeerMessageDispatcher implements PeerFrames {
             Handshake handshake,
             AddressBook addresses,
             Supplier<Set<Integer>> connected,
-            BootstrapBarrier founding,
+            BootstrapBarrier bootstrapBarrier,
             Forwarder forwarder,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
-            MemberRequests memberRequests,
+            ServiceRequestHandler serviceRequests,
             FeedService feed,
             TransferJob transfers,
             DivergenceDetector divergenceDetector,
@@ -73,7 +73,7 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
 
-    private static final int COMPLAINTS_MAX = 1_000;
+    private static final int WARNINGS_MAX = 1_000;
 
     private final int self;
     private final Parts parts;
@@ -82,7 +82,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     private final AdmissionControl admissionControl;
     private final TurnClock clock;
     private final long pauseNanos;
-    private final Set<String> complained = new HashSet<>();
+    private final Set<String> warned = new HashSet<>();
     private final AtomicLong refused = new AtomicLong();
     private final MemberChanges changes;
 
@@ -90,7 +90,7 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     private final StateSources sources;
     private int sender; // the sender of the frame that is being read
-    private boolean wasEdge;
+    private boolean wasControlMessage;
     private boolean wasProbe;
     private long lastFrameNanos;
     private long requests;
@@ -135,7 +135,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     /** Decodes and dispatches one frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
-        wasEdge = false;
+        wasControlMessage = false;
         wasProbe = false;
         try {
             PeerCodec.decode(frame.frame(), this);
@@ -148,7 +148,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     /** Drops an invalid frame, and logs a warning the first time that each kind of problem occurs. */
     private void refuse(String problem) {
         refused.incrementAndGet();
-        if (complained.size() < COMPLAINTS_MAX && complained.add(sender + problem)) {
+        if (warned.size() < WARNINGS_MAX && warned.add(sender + problem)) {
             LOG.warn(
                     "node {} drops a frame from node {}, and will drop similar frames without logging: {}",
                     self,
@@ -158,8 +158,8 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     /** {@return whether the last frame held a message outside the consensus protocol} */
-    boolean wasEdge() {
-        return wasEdge;
+    boolean wasControlMessage() {
+        return wasControlMessage;
     }
 
     /** {@return the number of rejected frames} Any thread may call this. */
@@ -170,9 +170,9 @@ final class PeerMessageDispatcher implements PeerFrames {
     private boolean isAdmitted(Envelope envelope) {
         String problem = parts.handshake().problem(sender, envelope);
         if (problem == null) {
-            PeerStorageRecord news = parts.handshake().recordToPersist(sender);
-            if (news != null) {
-                parts.storage().note(news, replica.promised());
+            PeerStorageRecord record = parts.handshake().recordToPersist(sender);
+            if (record != null) {
+                parts.storage().note(record, replica.promised());
             }
             return true;
         } else if (parts.handshake().awaitsDisk(sender)) {
@@ -187,7 +187,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     public void onMessage(Envelope envelope, Message message) {
         if (!isAdmitted(envelope)) {
             return;
-        } else if (!parts.founding().isOver() || exceedsCapacity(message) || !takesPart()) {
+        } else if (!parts.bootstrapBarrier().isDone() || exceedsCapacity(message) || !takesPart()) {
             // dropping the message limits the disk and apply backlogs; the sender retransmits it
             refused.incrementAndGet();
         } else if (!sources.admits(envelope.from(), message)) {
@@ -212,14 +212,14 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (message instanceof Message.CatchUpRequest request
                 && request.fromSlot() == 1
                 && parts.apply().isDurable()
-                && !identity.isFounder(from)) {
+                && !identity.isInitialMember(from)) {
             parts.transfers().onMissing(from, 1);
             return true;
         }
         return message instanceof Message.Accept accept
                 && accept.slot() == 1
                 && (parts.apply().isDurable() || parts.apply().isWitness())
-                && !identity.isFounder(self);
+                && !identity.isInitialMember(self);
     }
 
     /**
@@ -264,14 +264,14 @@ final class PeerMessageDispatcher implements PeerFrames {
     @Override
     public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
         int from = envelope.from();
-        wasEdge = true;
+        wasControlMessage = true;
         wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;
         if (!isAdmitted(envelope)) {
             return;
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
             parts.outbox().links().onProbe(from, probe, parts.storage().writingNanos(), parts.outbox());
-        } else if (controlMessage instanceof ControlMessage.ResponsePending notice) {
-            parts.flow().onResponsePending(from, notice, parts.driver());
+        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
+            parts.flow().onResponsePending(from, pending, parts.driver());
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
             parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());
@@ -281,9 +281,9 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.proposals().onReceipt(receipt);
         } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
             parts.proposals().commandRefused(refusal);
-        } else if (controlMessage instanceof ControlMessage.ReadIndex question) {
+        } else if (controlMessage instanceof ControlMessage.ReadIndex readIndex) {
             requests++;
-            parts.reads().onReadIndex(from, question);
+            parts.reads().onReadIndex(from, readIndex);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ServiceRequest request && request.isFeed()) {
@@ -291,33 +291,33 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response && response.isFeed()) {
             parts.feed().onResponse(from, response);
         } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
-            parts.memberRequests().onRequest(from, request, clock.nowNanos());
+            parts.serviceRequests().onRequest(from, request, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             parts.leaderCalls().onResponse(from, response);
-        } else if (controlMessage instanceof ControlMessage.HandOver wanted) {
-            leadership.leadershipTransfers().onHandOver(from, wanted);
-        } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
+        } else if (controlMessage instanceof ControlMessage.TransferLeadership wanted) {
+            leadership.leadershipTransfers().onTransferLeadership(from, wanted);
+        } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {
             leadership.leadershipTransfers().onRefused(from, refused);
             // A PinRequest asks whether this node has durably recorded the peer's storage id. The answer is always yes,
             // because the frame would otherwise have been rejected.
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
             parts.outbox().send(from, new ControlMessage.PinReply(envelope.storageId()));
         } else if (controlMessage instanceof ControlMessage.PinReply reply
-                && parts.founding().agrees(from, reply)) {
-            parts.storage().noteNow(parts.founding().record(), replica.promised());
-        } else if (controlMessage instanceof ControlMessage.Addresses said) {
-            parts.addresses().learnAll(said.contacts());
+                && parts.bootstrapBarrier().agrees(from, reply)) {
+            parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
+        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
+            parts.addresses().learnAll(addresses.contacts());
         } else if (controlMessage instanceof ControlMessage.Fitness report) {
             parts.fitness().onReport(from, report);
-        } else if (controlMessage instanceof ControlMessage.DiskFull news) {
-            admissionControl.disks().onReport(from, news);
-        } else if (controlMessage instanceof ControlMessage.CopyDigest digest) {
+        } else if (controlMessage instanceof ControlMessage.DiskFull diskFull) {
+            admissionControl.disks().onReport(from, diskFull);
+        } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
             parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ChangeMembers wanted) {
             changes.onChangeRequest(from, wanted.changeRequest());
-        } else if (controlMessage instanceof ControlMessage.ChangeProgress answer) {
-            changes.onProgress(from, answer.progress());
-        } else if (parts.founding().isOver()) { // no snapshot is installed during bootstrap
+        } else if (controlMessage instanceof ControlMessage.ChangeProgress progress) {
+            changes.onProgress(from, progress.progress());
+        } else if (parts.bootstrapBarrier().isDone()) { // no snapshot is installed during bootstrap
             onSnapshots(from, controlMessage);
         }
     }

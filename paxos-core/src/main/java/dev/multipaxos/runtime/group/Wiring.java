@@ -50,10 +50,10 @@ public interface Wiring {
     /**
      * Returns the initial configuration to use.
      *
-     * @param founded the initial members and quorums with which the cluster was bootstrapped
+     * @param initial the initial members and quorums with which the cluster was bootstrapped
      */
-    default Configuration configuration(Configuration founded) {
-        return founded;
+    default Configuration configuration(Configuration initial) {
+        return initial;
     }
 
     /**

@@ -30,7 +30,7 @@ final class WitnessSnapshotRequester {
     }
 
     /** Sends a request if one is due. */
-    void sweep(long nowNanos) {
+    void requestIfDue(long nowNanos) {
         long fromSlot = parts.snapshots().missing();
         long interval = parts.snapshots().isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = leadership.leader();

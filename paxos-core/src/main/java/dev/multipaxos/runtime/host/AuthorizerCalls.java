@@ -75,7 +75,7 @@ final class AuthorizerCalls implements PooledGroup {
     }
 
     @Override
-    public WorkerPool snapshotCrew() {
+    public WorkerPool snapshotPool() {
         return host.workerPools().smallSnapshots();
     }
 

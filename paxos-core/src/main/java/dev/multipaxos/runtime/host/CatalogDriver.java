@@ -27,7 +27,7 @@ import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCommand;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -58,11 +58,11 @@ final class CatalogDriver implements PooledGroup {
             SharedWrites writes,
             WorkerPools workerPools,
             Catalog catalog,
-            NodeRuntime<CatalogCommand, CatalogCommand.Answer> catalogRuntime,
+            NodeRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogRuntime,
             GroupWarnings warnings,
             int self,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
@@ -70,7 +70,7 @@ final class CatalogDriver implements PooledGroup {
 
     private final HostLoop loop;
     private final Parts host;
-    private final GroupRuntime<CatalogCommand, Answer> node;
+    private final GroupRuntime<CatalogCommand, CatalogResult> node;
     private final JournalJob journal;
     private final NodeWork work;
     private final PlacementMonitor placement;
@@ -132,25 +132,25 @@ final class CatalogDriver implements PooledGroup {
     private void send(CatalogCommand command) {
         reporting++;
         CompletableFuture<?> unused = node.propose(command, host.timing().callDeadline())
-                .whenComplete((answer, failure) -> host.mailbox().add(ignored -> onAnswer(command, answer)));
+                .whenComplete((result, failure) -> host.mailbox().add(ignored -> onResult(command, result)));
     }
 
-    private void onAnswer(CatalogCommand command, @Nullable Answer answer) {
+    private void onResult(CatalogCommand command, @Nullable CatalogResult result) {
         reporting--;
-        if (answer == null) {
+        if (result == null) {
             report(command);
         } else if (command instanceof CatalogCommand.Retire) {
-            logRefusal(answer.refusal());
+            logRefusal(result.refusal());
             AutomaticJoin join = node.assembly().automaticMembership().join();
             if (join != null) {
-                join.onRetirement(answer.refusal());
+                join.onRetirement(result.refusal());
             }
         } else if (command instanceof CatalogCommand.Announce) {
             isAnnouncing = false;
             checkRole();
-            if (!answer.refusal().isEmpty()) {
+            if (!result.refusal().isEmpty()) {
                 throw new PaxosException.StorageRefused(
-                        PaxosException.StorageRefused.Reason.LOST_MEMORY, answer.refusal());
+                        PaxosException.StorageRefused.Reason.LOST_MEMORY, result.refusal());
             } else if (!isCurrent) {
                 isCurrent = true;
                 loop.groupReconciler().onCurrent();
@@ -177,17 +177,17 @@ final class CatalogDriver implements PooledGroup {
 
     private void survey() {
         if (placement.survey()) {
-            host.mailbox().add(ignored -> report(new CatalogCommand.Repair(ableHosts())));
+            host.mailbox().add(ignored -> report(new CatalogCommand.Repair(eligibleHosts())));
         }
     }
 
     /** {@return the reachable hosts whose disks can take more replicas} */
-    private List<Integer> ableHosts() {
+    private List<Integer> eligibleHosts() {
         Peers peers = loop.peers();
-        return Stream.concat(peers.inTouch().stream(), Stream.of(host.self()))
+        return Stream.concat(peers.reachable().stream(), Stream.of(host.self()))
                 .filter(id -> id == host.self()
-                        ? peers.isAble()
-                        : peers.get(id).lastStatus().able())
+                        ? peers.canLead()
+                        : peers.get(id).lastStatus().canLead())
                 .toList();
     }
 
@@ -200,8 +200,8 @@ final class CatalogDriver implements PooledGroup {
                 && !host.catalog().isUpgraded()
                 && node.assembly().execution().levels().now().covers(FeatureLevels.HOSTS)) {
             hasRequestedUpgrade = true;
-            report(new CatalogCommand.Upgrade(node.identity().founding().members().stream()
-                    .map(BootstrapConfig.Founder::node)
+            report(new CatalogCommand.Upgrade(node.identity().bootstrapConfig().members().stream()
+                    .map(BootstrapConfig.InitialMember::node)
                     .toList()));
         }
     }
@@ -225,10 +225,10 @@ final class CatalogDriver implements PooledGroup {
             }
         }
         AutomaticJoin join = node.assembly().automaticMembership().join();
-        if (isCurrent && (node.replica().isLeader() || (join != null && !join.isOver()))) {
+        if (isCurrent && (node.replica().isLeader() || (join != null && !join.isDone()))) {
             retireReplacedHosts(register, join);
         }
-        if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
+        if (isCurrent && placement.takeDue(eligibleHosts(), node.replica().isLeader(), loop.nowNanos())) {
             survey.scheduleAfterPush();
         }
         if (journal.writer().space().level() != host.journal().space().level()) {
@@ -277,7 +277,7 @@ final class CatalogDriver implements PooledGroup {
         for (int id : replaced) {
             HostEntry entry = host.catalog().host(id);
             if (entry == null || !entry.retired()) {
-                report(new CatalogCommand.Retire(id, ableHosts()));
+                report(new CatalogCommand.Retire(id, eligibleHosts()));
             }
         }
     }
@@ -307,7 +307,7 @@ final class CatalogDriver implements PooledGroup {
      * with that vote cannot be deleted until a command fills the slot. To supply such a command, the host announces its
      * start again.
      */
-    void onSweep() {
+    void onCompaction() {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {
             announce();
         }
@@ -332,7 +332,7 @@ final class CatalogDriver implements PooledGroup {
     }
 
     @Override
-    public WorkerPool snapshotCrew() {
+    public WorkerPool snapshotPool() {
         return host.workerPools().catalog();
     }
 

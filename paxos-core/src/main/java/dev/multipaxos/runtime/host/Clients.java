@@ -43,7 +43,7 @@ final class Clients {
             RequestBudget requestBudget,
             int self,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode,
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode,
             OperatorRequests.Parts operators,
             AuthorizerCalls.Parts authorizer) {}
 
@@ -55,7 +55,7 @@ final class Clients {
     private static final int PENDING_LOOKUPS_MAX = 16_384;
 
     /** A lookup of a group name that is not in this host's copy of the catalog (the replicated list of groups). */
-    private record PendingLookup(long connection, ClientMessage.Locate question) {}
+    private record PendingLookup(long connection, ClientMessage.Locate locate) {}
 
     /** The requests of one connection to one group. */
     private record Route(long connection, int group) {}
@@ -92,11 +92,11 @@ final class Clients {
         try {
             if (message instanceof ClientMessage.Routed routed) {
                 onRouted(connection, caller, routed);
-            } else if (message instanceof ClientMessage.Locate question) {
-                onLocate(connection, caller, question);
+            } else if (message instanceof ClientMessage.Locate locate) {
+                onLocate(connection, caller, locate);
             } else if (message instanceof ClientMessage.Named named) {
                 operators.onNamed(connection, caller, named);
-            } else if (message instanceof ClientMessage.Operate request) {
+            } else if (message instanceof ClientMessage.AdminRequest request) {
                 operators.onCatalogRequest(connection, caller, request);
             } else if (message instanceof ClientMessage.HostRequest request) {
                 operators.onHostRequest(connection, caller, request);
@@ -259,19 +259,19 @@ final class Clients {
      * Authorizes a lookup. The decision depends only on the name, so a denial does not reveal whether the group exists.
      * If too many decisions are pending, the lookup is dropped and its client retries.
      */
-    private void onLocate(long connection, Caller caller, ClientMessage.Locate question) {
-        Caller forGroup = question.name().length() > GroupType.NAME_BYTES_MAX
+    private void onLocate(long connection, Caller caller, ClientMessage.Locate locate) {
+        Caller forGroup = locate.name().length() > GroupType.NAME_BYTES_MAX
                 ? Caller.ANYBODY
-                : Permission.forGroup(caller, question.name());
+                : Permission.forGroup(caller, locate.name());
         authorizer.check(
                 forGroup, "", () -> Objects.requireNonNullElse(Permission.lookupRefusal(forGroup), ""), denial -> {
                     if (denial.isEmpty()) {
-                        respondToLookup(connection, question);
+                        respondToLookup(connection, locate);
                     } else {
                         send(
                                 connection,
                                 new ClientMessage.Located(
-                                        question.id(), 0, List.of(), Presence.ABSENT, 0, false, denial));
+                                        locate.id(), 0, List.of(), Presence.ABSENT, 0, false, denial));
                     }
                 });
     }
@@ -279,12 +279,12 @@ final class Clients {
     /**
      * Responds to a lookup. The local catalog may lag, so a group is reported as absent only after a linearizable read.
      */
-    private void respondToLookup(long connection, ClientMessage.Locate question) {
-        ClientMessage.Located known = locate(question);
-        if (known.group() != 0 || question.name().length() > GroupType.NAME_BYTES_MAX) {
+    private void respondToLookup(long connection, ClientMessage.Locate locate) {
+        ClientMessage.Located known = locate(locate);
+        if (known.group() != 0 || locate.name().length() > GroupType.NAME_BYTES_MAX) {
             send(connection, known);
         } else if (pendingLookups.size() < PENDING_LOOKUPS_MAX) {
-            pendingLookups.add(new PendingLookup(connection, question));
+            pendingLookups.add(new PendingLookup(connection, locate));
             readCatalog();
         }
     }
@@ -298,20 +298,20 @@ final class Clients {
             return;
         }
         readsCatalog = true;
-        List<PendingLookup> asked = pendingLookups;
+        List<PendingLookup> lookups = pendingLookups;
         pendingLookups = new ArrayList<>();
         CompletableFuture<?> unused = host.catalogNode()
                 .read(
                         Freshness.of(Consistency.LINEARIZABLE),
                         at -> true,
                         host.timing().callDeadline())
-                .whenComplete((done, failure) -> host.mailbox().add(loop -> onCatalogRead(asked, failure)));
+                .whenComplete((done, failure) -> host.mailbox().add(loop -> onCatalogRead(lookups, failure)));
     }
 
-    private void onCatalogRead(List<PendingLookup> asked, @Nullable Throwable failure) {
+    private void onCatalogRead(List<PendingLookup> lookups, @Nullable Throwable failure) {
         readsCatalog = false;
         if (failure == null) {
-            asked.forEach(pendingLookup -> send(pendingLookup.connection(), locate(pendingLookup.question())));
+            lookups.forEach(pendingLookup -> send(pendingLookup.connection(), locate(pendingLookup.locate())));
         } else {
             LOG.debug("host {} cannot respond to group lookups from clients: {}", host.self(), failure.getMessage());
         }
@@ -322,19 +322,19 @@ final class Clients {
      * Builds the response to a lookup. If the group has failed, the response omits the cause, because the cause may
      * contain data from the state machine, and even a client without read permission may look up a group.
      */
-    private ClientMessage.Located locate(ClientMessage.Locate question) {
-        GroupEntry entry = host.catalog().group(question.name());
+    private ClientMessage.Located locate(ClientMessage.Locate locate) {
+        GroupEntry entry = host.catalog().group(locate.name());
         if (entry == null || entry.ending()) {
-            return new ClientMessage.Located(question.id(), 0, List.of(), Presence.ABSENT, 0, false);
+            return new ClientMessage.Located(locate.id(), 0, List.of(), Presence.ABSENT, 0, false);
         }
         HostedGroup<?, ?, ?> group = host.settings().isWitness() ? null : groupReconciler.get(entry.id());
         var open = group == null ? null : group.running();
         if (group == null || open == null) {
             Presence presence = group == null || group.failure() == null ? Presence.ABSENT : Presence.STOPPED;
-            return new ClientMessage.Located(question.id(), entry.id(), entry.hosts(), presence, 0, false);
+            return new ClientMessage.Located(locate.id(), entry.id(), entry.hosts(), presence, 0, false);
         }
         return new ClientMessage.Located(
-                question.id(),
+                locate.id(),
                 entry.id(),
                 entry.hosts(),
                 Presence.RUNS,

@@ -16,23 +16,23 @@ final class ConditionWaiters {
     /**
      * One waiting caller.
      *
-     * @param isOver the condition, evaluated on the loop
+     * @param condition the condition, evaluated on the loop
      * @param deadlineNanos when the wait ends regardless of the condition
      * @param then called when the wait ends. Its argument is null, or the stop reason if the host has stopped. It runs
      *     on the loop, except that {@code add} calls it directly if the host has already stopped
      */
-    private record Wait(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable StopReason> then) {}
+    private record Wait(BooleanSupplier condition, long deadlineNanos, Consumer<@Nullable StopReason> then) {}
 
     private final List<Wait> added = new ArrayList<>(); // guarded by this
     private @Nullable StopReason ended; // guarded by this
     private final List<Wait> waiting = new ArrayList<>(); // owned by the loop
 
-    void add(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable StopReason> then) {
+    void add(BooleanSupplier condition, long deadlineNanos, Consumer<@Nullable StopReason> then) {
         StopReason why;
         synchronized (this) {
             why = ended;
             if (why == null) {
-                added.add(new Wait(isOver, deadlineNanos, then));
+                added.add(new Wait(condition, deadlineNanos, then));
                 return;
             }
         }
@@ -45,11 +45,12 @@ final class ConditionWaiters {
             added.clear();
         }
         waiting.removeIf(one -> {
-            boolean isOver = one.deadlineNanos() - nowNanos <= 0 || one.isOver().getAsBoolean();
-            if (isOver) {
+            boolean isDone =
+                    one.deadlineNanos() - nowNanos <= 0 || one.condition().getAsBoolean();
+            if (isDone) {
                 one.then().accept(null);
             }
-            return isOver;
+            return isDone;
         });
     }
 

@@ -4,6 +4,8 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.LogEvents;
@@ -11,13 +13,11 @@ import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.SharedWrites;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.clock.LogClock;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
@@ -39,7 +39,7 @@ final class GroupEnvironment implements Environment {
     record Parts(
             TimeSource time,
             SharedWrites writes,
-            NodeRuntime<CatalogCommand, CatalogCommand.Answer> catalogRuntime,
+            NodeRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogRuntime,
             Callbacks callbacks,
             Executor queryThreads) {}
 
@@ -110,10 +110,10 @@ final class GroupEnvironment implements Environment {
      * reads its clock too rarely to detect them itself.
      */
     @Override
-    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
+    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable requestSessions) {
         TimeSource time = host.time();
         LogClock clock =
-                new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
+                new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, requestSessions);
         clock.readRarely(() -> time.nanoTime() / 1_000_000);
         return clock;
     }

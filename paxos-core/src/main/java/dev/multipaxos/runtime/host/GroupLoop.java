@@ -66,20 +66,20 @@ final class GroupLoop {
     void turn(int slotsInFlightMax) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
         mayHaveCalls |= loop.deliverEvents(false);
-        mayHaveCalls |= leadership.notice();
-        mayHaveCalls |= asksForAnnouncements();
+        mayHaveCalls |= leadership.poll();
+        mayHaveCalls |= pollsForChosenSlots();
         if (mayHaveCalls) {
             loop.submit();
         }
         do {
             driver.endTurn();
-            mayHaveCalls |= leadership.notice();
+            mayHaveCalls |= leadership.poll();
         } while (mayHaveCalls && loop.submit());
         if (mayHaveCalls) {
             mayHaveCalls = hasCalls();
-            parts.check().handOver();
+            parts.check().flush();
         }
-        parts.apply().handOver();
+        parts.apply().flush();
     }
 
     /**
@@ -91,7 +91,7 @@ final class GroupLoop {
         loop.deliverEvents(false);
         loop.pollMonitors();
         loop.pass(ticks, tickStretch, loop.nowNanos());
-        loop.sweep(loop.nowNanos());
+        loop.checkTimeouts(loop.nowNanos());
         loop.submitAndFlush();
         mayHaveCalls = true;
     }
@@ -112,7 +112,7 @@ final class GroupLoop {
      *
      * @return whether a request must be sent
      */
-    private boolean asksForAnnouncements() {
+    private boolean pollsForChosenSlots() {
         if (replica.isLeader()
                 || replica.top() <= replica.chosenUpTo()
                 || !parts.apply().isAwaitedAfter(replica.chosenUpTo())
@@ -162,7 +162,7 @@ final class GroupLoop {
     }
 
     /** {@return whether the only work left after a turn is to execute a few slots} */
-    boolean isCalm() {
+    boolean hasOnlyApplyWork() {
         return !usesEvents
                 && !mayHaveCalls
                 && backfill.isIdle()

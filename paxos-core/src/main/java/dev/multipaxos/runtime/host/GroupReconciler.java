@@ -8,9 +8,9 @@ import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -41,7 +41,7 @@ final class GroupReconciler {
             SharedJournal journal,
             StorageJob storage,
             Catalog catalog,
-            ListenerQueue<HostListener> herald,
+            ListenerQueue<HostListener> listeners,
             GroupWarnings warnings,
             int self,
             HostedGroup.Parts groups,
@@ -236,7 +236,7 @@ final class GroupReconciler {
             if (store != null) {
                 store.whenClosed(() -> host.stores().delete(number));
             }
-            host.herald().dispatch(listener -> listener.groupLeft(name, number));
+            host.listeners().dispatch(listener -> listener.groupLeft(name, number));
         });
     }
 

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
@@ -71,7 +71,7 @@ final class GroupView {
         sinceNanos = nowNanos;
     }
 
-    void notice(Replica replica, long nowNanos) {
+    void update(Replica replica, long nowNanos) {
         int known = Placement.hostOf(replica.leader());
         if (known != leader) {
             sinceNanos = nowNanos;
@@ -126,16 +126,16 @@ final class GroupView {
      * period without a leader.
      */
     boolean takeLeaderless(long nowNanos, long forNanos) {
-        boolean isNews = leader == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
-        reportedLeaderless |= isNews;
-        return isNews;
+        boolean isNew = leader == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
+        reportedLeaderless |= isNew;
+        return isNew;
     }
 
     /**
      * {@return whether the leader has led long enough to attempt a leadership transfer} The required time doubles after
      * each failed attempt.
      */
-    boolean takeHandOver(long nowNanos, long afterNanos) {
+    boolean takeTransferAttempt(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;
         if (transferAttempts > 0
                 ? nowNanos - triedNanos < Backoff.delay(afterNanos, 64 * afterNanos, transferAttempts)

@@ -13,13 +13,13 @@ import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.SharedWrites;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.wire.catalog.CatalogCommand;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 
 /**
  * The components that {@link HostRuntime} creates and {@link HostLoop} runs. Every other class of the host lists the
@@ -37,14 +37,14 @@ record HostAssembly(
         StorageJob storage,
         WorkerPools workerPools,
         Catalog catalog,
-        NodeRuntime<CatalogCommand, Answer> catalogRuntime,
+        NodeRuntime<CatalogCommand, CatalogResult> catalogRuntime,
         RequestBudget requestBudget,
         Callbacks callbacks,
-        ListenerQueue<HostListener> herald,
+        ListenerQueue<HostListener> listeners,
         GroupWarnings warnings,
         ProposalPause pause) {
 
-    GroupRuntime<CatalogCommand, Answer> catalogNode() {
+    GroupRuntime<CatalogCommand, CatalogResult> catalogNode() {
         return catalogRuntime.group();
     }
 
@@ -91,7 +91,7 @@ record HostAssembly(
                 workerPools,
                 catalog,
                 requestBudget,
-                herald,
+                listeners,
                 warnings,
                 timing(),
                 catalogNode(),
@@ -109,7 +109,7 @@ record HostAssembly(
                 journal,
                 storage,
                 catalog,
-                herald,
+                listeners,
                 warnings,
                 self(),
                 forHostedGroup(),
@@ -150,7 +150,7 @@ record HostAssembly(
     LeaderBalancer.Parts forLeaderBalancer() {
         return new LeaderBalancer.Parts(
                 catalog,
-                herald,
+                listeners,
                 self(),
                 timing(),
                 catalogNode().assembly().fitnessReports(),

@@ -21,7 +21,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.wire.catalog.CatalogCommand;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class HostCalls {
             Callbacks callbacks,
             int self,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
@@ -88,8 +88,8 @@ public final class HostCalls {
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
         return admitAndRun(() -> afterFirstUpgrade()
                 .thenCompose(ignored -> replicas(replicas))
-                .thenCompose(count ->
-                        ask(() -> new CatalogCommand.Create(type.name(), name, count, reachableHosts(), replicas == 0)))
+                .thenCompose(count -> propose(
+                        () -> new CatalogCommand.Create(type.name(), name, count, reachableHosts(), replicas == 0)))
                 .thenApply(id -> {
                     GroupEntry entry = catalog.group(id); // Format 1 does not check an existing group's replica count.
                     if (replicas != 0 && entry != null && !catalog.isUpgraded() && entry.wanted() != replicas) {
@@ -119,12 +119,12 @@ public final class HostCalls {
     }
 
     /** Proposes a command that hosts of earlier versions cannot read. */
-    private CompletableFuture<Integer> askUpgraded(String call, Supplier<CatalogCommand> command) {
+    private CompletableFuture<Integer> proposeUpgraded(String call, Supplier<CatalogCommand> command) {
         return current(host.timing().callDeadline())
                 .thenCompose(ignored -> await(catalog::isUpgraded, upgradeDeadlineNanos()))
                 .thenCompose(
                         isUpgraded -> isUpgraded
-                                ? ask(command)
+                                ? propose(command)
                                 : CompletableFuture.failedFuture(
                                         new PaxosException.NotExecuted(
                                                 call + " is not available until"
@@ -153,7 +153,7 @@ public final class HostCalls {
 
     /** Creates a group that an operator restores. */
     CompletableFuture<Integer> createSeeded(CatalogCommand.Create wanted) {
-        return admitAndRun(() -> askUpgraded(
+        return admitAndRun(() -> proposeUpgraded(
                 "a restore into a running cluster",
                 () -> new CatalogCommand.Create(
                         wanted.type(),
@@ -176,7 +176,7 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
-        return admitAndRun(() -> ask(() -> new CatalogCommand.Remove(name, force))
+        return admitAndRun(() -> propose(() -> new CatalogCommand.Remove(name, force))
                 .thenCompose(id -> until(
                         id,
                         () -> catalog.group(id) == null
@@ -191,7 +191,7 @@ public final class HostCalls {
     public CompletableFuture<Integer> move(String name, int from, int to) {
         return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenRun(() -> checkRenewal(name, from, to))
-                .thenCompose(ignored -> ask(() -> new CatalogCommand.Move(name, from, to)))
+                .thenCompose(ignored -> propose(() -> new CatalogCommand.Move(name, from, to)))
                 .thenCompose(id -> moved(
                         id,
                         name,
@@ -201,7 +201,7 @@ public final class HostCalls {
     /** Implements {@link dev.multipaxos.PaxosGroup#setReplicas}. */
     public CompletableFuture<Integer> setReplicas(String name, int replicas) {
         checkReplicas(replicas);
-        return admitAndRun(() -> askUpgraded(
+        return admitAndRun(() -> proposeUpgraded(
                         "setReplicas", () -> new CatalogCommand.Resize(name, replicas, reachableHosts()))
                 .thenCompose(id -> moved(id, name, entry -> entry.hosts().size() == replicas)));
     }
@@ -216,7 +216,7 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosGroup#cancelMove}. */
     public CompletableFuture<Boolean> cancelMove(String name) {
-        return admitAndRun(() -> askUpgraded("cancelMove", () -> new CatalogCommand.Cancel(name))
+        return admitAndRun(() -> proposeUpgraded("cancelMove", () -> new CatalogCommand.Cancel(name))
                 .thenCompose(id -> {
                     GroupEntry now = catalog.group(id);
                     return now == null
@@ -275,7 +275,7 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosGroup#prefer}. */
     public CompletableFuture<Integer> prefer(String name, int leader) {
-        return admitAndRun(() -> ask(() -> new CatalogCommand.Prefer(name, leader)));
+        return admitAndRun(() -> propose(() -> new CatalogCommand.Prefer(name, leader)));
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#retire}. */
@@ -283,7 +283,7 @@ public final class HostCalls {
         return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenCompose(ignored -> catalog.host(id) != null || hosts().contains(id)
                         ? makeRoomForSuccessor(id)
-                                .thenCompose(members -> ask(() -> new CatalogCommand.Retire(id, reachableHosts())))
+                                .thenCompose(members -> propose(() -> new CatalogCommand.Retire(id, reachableHosts())))
                         : CompletableFuture.failedFuture(new PaxosException.NotExecuted(
                                 "there is no host " + id + "; the hosts are " + hosts())))
                 .thenCompose(moves -> until(
@@ -337,7 +337,7 @@ public final class HostCalls {
     /** Implements {@link dev.multipaxos.PaxosHost#spread}. */
     public CompletableFuture<Integer> spread() {
         return admitAndRun(() -> current(host.timing().callDeadline())
-                .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(reachableHosts())))
+                .thenCompose(ignored -> propose(() -> new CatalogCommand.Spread(reachableHosts())))
                 .thenCompose(moves -> until(
                         moves,
                         () -> catalog.moves() == 0,
@@ -354,7 +354,7 @@ public final class HostCalls {
     private List<Integer> reachableHosts() {
         Set<Integer> reachableHosts = host.catalogNode().gate().connected();
         reachableHosts.removeIf(id -> catalog.host(id) != null
-                && !loop.peers().inTouch().contains(id)); // A joining host may not have sent a heartbeat yet.
+                && !loop.peers().reachable().contains(id)); // A joining host may not have sent a heartbeat yet.
         reachableHosts.removeIf(
                 id -> catalog.host(id) == null && automaticMembership().isKeptWaiting(id));
         reachableHosts.add(host.self());
@@ -545,32 +545,32 @@ public final class HostCalls {
             throw new PaxosException.Unavailable(
                     "the catalog did not respond in time, and no change was made. It needs a majority of hosts "
                             + hosts() + " (all of them at the first start); host " + host.self() + " can reach "
-                            + loop.peers().inTouch());
+                            + loop.peers().reachable());
         }
         return CompletableFuture.failedFuture(failure);
     }
 
-    private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command) {
-        return ask(command, deadlineNanos(host.timing().callDeadline()));
+    private CompletableFuture<Integer> propose(Supplier<CatalogCommand> command) {
+        return propose(command, deadlineNanos(host.timing().callDeadline()));
     }
 
     /**
      * Proposes a command to the catalog, and retries if the catalog refuses it for a reason that may be temporary. For
      * example, a host that has just started is not in the catalog yet.
      */
-    private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command, long deadlineNanos) {
-        CompletableFuture<Answer> asked = host.catalogNode()
+    private CompletableFuture<Integer> propose(Supplier<CatalogCommand> command, long deadlineNanos) {
+        CompletableFuture<CatalogResult> future = host.catalogNode()
                 .propose(command.get(), host.timing().callDeadline())
                 .exceptionallyCompose(this::explained);
-        return asked.thenCompose(answer -> {
+        return future.thenCompose(result -> {
             long againNanos = host.time().nanoTime()
                     + RETRY_HEARTBEATS * host.timing().heartbeat().toNanos();
-            if (answer.refusal().isEmpty()) {
-                return CompletableFuture.completedFuture(answer.number());
-            } else if (!answer.passing() || deadlineNanos - againNanos <= 0) {
-                throw new PaxosException.NotExecuted(answer.refusal());
+            if (result.refusal().isEmpty()) {
+                return CompletableFuture.completedFuture(result.number());
+            } else if (!result.passing() || deadlineNanos - againNanos <= 0) {
+                throw new PaxosException.NotExecuted(result.refusal());
             }
-            return await(() -> false, againNanos).thenCompose(ignored -> ask(command, deadlineNanos));
+            return await(() -> false, againNanos).thenCompose(ignored -> propose(command, deadlineNanos));
         });
     }
 

@@ -5,6 +5,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreReporter;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.catalog.Catalog;
@@ -12,7 +13,6 @@ import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
-import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -99,7 +99,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
-    private long beatNanos;
+    private long lastHeartbeatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
     // The number of messages in this turn that took the fast path (SlotPath).
@@ -120,7 +120,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         this.visitNanos = heartbeatNanos;
         this.nowNanos = parts.time().nanoTime();
         this.tickedNanos = nowNanos;
-        this.beatNanos = nowNanos - heartbeatNanos;
+        this.lastHeartbeatNanos = nowNanos - heartbeatNanos;
         this.balancedNanos = nowNanos;
         this.crowdedNanos = nowNanos - heartbeatNanos;
 
@@ -178,7 +178,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
         try {
             readClock();
-            long begunNanos = nowNanos;
+            long startNanos = nowNanos;
             slotPaths.enable(
                     isDiskHealthy && parts.journal().space().level() == DiskSpace.Level.PLENTY && !isBehind(1));
             parts.mailbox().clearPoke();
@@ -187,14 +187,14 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             }
             long due = (nowNanos - tickedNanos) / tickNanos;
             tickedNanos += due * tickNanos;
-            beatIfDue();
+            sendHeartbeatsIfDue();
             catalog.turn(due > 0);
             turnGroups();
             if (due > 0) {
                 tick(due);
             }
             push();
-            window.onBusy(parts.time().nanoTime() - begunNanos);
+            window.onBusy(parts.time().nanoTime() - startNanos);
         } finally {
             NodeLog.setLogContext(null);
         }
@@ -222,7 +222,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             turning.get(i).turn();
             if ((i + 1) % GROUPS_AT_ONCE == 0) {
                 readClock();
-                beatIfDue();
+                sendHeartbeatsIfDue();
                 push();
             }
         }
@@ -237,20 +237,20 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         }
     }
 
-    private void beatIfDue() {
-        if (nowNanos - beatNanos < heartbeatNanos - tickNanos / 2) {
+    private void sendHeartbeatsIfDue() {
+        if (nowNanos - lastHeartbeatNanos < heartbeatNanos - tickNanos / 2) {
             return;
         }
-        beatNanos = nowNanos;
-        visitNanos = heartbeatNanos * Math.min(peers.lagBeats(), 1 + tickScheduler.awake() / CHEAP_VISITS);
+        lastHeartbeatNanos = nowNanos;
+        visitNanos = heartbeatNanos * Math.min(peers.lagHeartbeats(), 1 + tickScheduler.awake() / CHEAP_VISITS);
         DiskSpace space = parts.journal().space();
-        peers.beat(
+        peers.sendHeartbeats(
                 leaderBalancer.load(),
                 !space.isFull()
                         && parts.storage().writingNanos()
                                 < HANG_ELECTIONS
                                         * parts.timing().electionTimeout().toNanos());
-        isDiskHealthy = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
+        isDiskHealthy = peers.canLead() && space.level() == DiskSpace.Level.PLENTY;
         catalog.runChecks();
         NodeLog.setLogContext(null);
         parts.warnings().logIfDue();
@@ -295,8 +295,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
     // ---- events
 
-    void onBeat(int from, HostHeartbeat hostHeartbeat) {
-        peers.onBeat(from, hostHeartbeat, this::onClaim);
+    void onHeartbeat(int from, HostHeartbeat hostHeartbeat) {
+        peers.onHeartbeat(from, hostHeartbeat, this::onClaim);
     }
 
     private void onClaim(Claim claim) {
@@ -317,7 +317,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             return;
         }
         HostedGroup<?, ?, ?> group = groupReconciler.get(address.group());
-        if (group != null && peers.get(from).lastStatus().life() != 0) {
+        if (group != null && peers.get(from).lastStatus().bootCount() != 0) {
             group.onFrame(from, address, frame);
         }
     }
@@ -484,8 +484,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     @Override
-    public List<Integer> inTouch() {
-        return peers.inTouch();
+    public List<Integer> reachable() {
+        return peers.reachable();
     }
 
     @Override
@@ -556,9 +556,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         }
         parts.callbacks().execute(() -> {
             if (cause != null) {
-                parts.herald().dispatchLast(listener -> guard.notifyListener(cause));
+                parts.listeners().dispatchLast(listener -> guard.notifyListener(cause));
             }
-            parts.herald().finish();
+            parts.listeners().finish();
             parts.callbacks().finish();
         });
     }

@@ -7,9 +7,9 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
-import dev.multipaxos.util.FileErrors;
-import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.backup.ProposalPause;
@@ -25,16 +25,15 @@ import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.config.JoinConfig;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.HostedReplicas;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
+import dev.multipaxos.runtime.monitoring.Meters;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
@@ -44,9 +43,10 @@ import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.CatalogCommand;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
@@ -169,7 +169,7 @@ public final class HostRuntime {
         SharedJournal journal = new SharedJournal(
                 settings.storage(), settings.limits().memoryBytes(), settings.retention(), throttle, writers::wakeUp);
         Catalog catalog = new Catalog();
-        NodeSettings<CatalogCommand, Answer> completed = NodeStart.complete(new NodeSettings<>(
+        NodeSettings<CatalogCommand, CatalogResult> completed = NodeStart.complete(new NodeSettings<>(
                 settings.host(),
                 BootstrapConfig.CATALOG,
                 settings.membership(),
@@ -185,7 +185,7 @@ public final class HostRuntime {
                 new NodeListener() {},
                 new CatalogMachine(catalog),
                 CatalogMachine.COMMANDS,
-                CatalogMachine.ANSWERS,
+                CatalogMachine.RESULTS,
                 settings.joinConfig(),
                 // The leader priority. A witness host runs none of the application's state machines. It can lead the
                 // catalog, but its lower priority makes any other host take over.
@@ -195,7 +195,7 @@ public final class HostRuntime {
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
         ProposalPause pause = new ProposalPause();
-        NodeRuntime<CatalogCommand, Answer> node = NodeRuntime.open(completed, new Wiring() {
+        NodeRuntime<CatalogCommand, CatalogResult> node = NodeRuntime.open(completed, new Wiring() {
             @Override
             public boolean isPaused(long nowNanos) {
                 return pause.isOn(nowNanos);
@@ -221,7 +221,7 @@ public final class HostRuntime {
         WorkerPools workerPools =
                 new WorkerPools(settings.types().stream().anyMatch(GroupType::isStored), HostedType.class);
         StorageJob storage = new StorageJob(
-                journal, writers, () -> mailbox.add(loop -> loop.catalog().onSweep()), time);
+                journal, writers, () -> mailbox.add(loop -> loop.catalog().onCompaction()), time);
         GroupWarnings warnings = new GroupWarnings(completed.node(), time);
         return new HostAssembly(
                 settings,
@@ -246,7 +246,7 @@ public final class HostRuntime {
     private void run() {
         parts.callbacks().begin(threads.forCallbacks("callbacks"));
         parts.workerPools().queries().begin(threads.forCallbacks("query"));
-        parts.herald().begin(threads.forCallbacks("listener"));
+        parts.listeners().begin(threads.forCallbacks("listener"));
         Consumer<Throwable> failed = loop.guard()::fail;
 
         Transport.Host shared = parts.transport().host();
@@ -352,8 +352,8 @@ public final class HostRuntime {
     // ---- manual steps. An exception stops the host permanently. To simulate a crash, discard the host.
 
     /** {@return whether events are waiting for the next iteration (turn) of the event loop} */
-    public boolean hasMail() {
-        return parts.mailbox().hasMail();
+    public boolean hasEvents() {
+        return parts.mailbox().hasEvents();
     }
 
     /** {@return the time at which a turn is due even if no event arrives} */

@@ -90,8 +90,8 @@ final class HostTransport implements Transport {
     }
 
     @Override
-    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        transport.ask(address, hello, question, answer);
+    public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+        transport.ask(address, hello, request, answer);
     }
 
     @Override
@@ -161,7 +161,7 @@ final class HostTransport implements Transport {
             try {
                 if (HostHeartbeat.isIn(frame)) {
                     HostHeartbeat hostHeartbeat = HostHeartbeat.decode(frame);
-                    mailbox.add(Mailbox.Part.LOG, loop -> loop.onBeat(host, hostHeartbeat), bytes);
+                    mailbox.add(Mailbox.Part.LOG, loop -> loop.onHeartbeat(host, hostHeartbeat), bytes);
                     return true;
                 }
                 Envelope address = PeerCodec.address(frame);

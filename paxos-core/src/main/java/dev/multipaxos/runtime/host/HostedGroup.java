@@ -22,11 +22,11 @@ import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.GroupBudget;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.SnapshotStore;
@@ -62,10 +62,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             WorkerPools workerPools,
             Catalog catalog,
             RequestBudget requestBudget,
-            ListenerQueue<HostListener> herald,
+            ListenerQueue<HostListener> listeners,
             GroupWarnings warnings,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode,
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode,
             GroupEnvironment.Parts environment) {}
 
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
@@ -186,11 +186,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * was already scheduled.
      */
     boolean enqueue() {
-        boolean isNews = !isScheduled.get() && isScheduled.compareAndSet(false, true);
-        if (isNews) {
+        boolean isNew = !isScheduled.get() && isScheduled.compareAndSet(false, true);
+        if (isNew) {
             loop.enqueue(this);
         }
-        return isNews;
+        return isNew;
     }
 
     @Override
@@ -199,7 +199,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     @Override
-    public WorkerPool snapshotCrew() {
+    public WorkerPool snapshotPool() {
         GroupStorage now = storage;
         Open<S, C, R> member = open;
         boolean isLarge = (now != null && now.snapshots().fileBytes() > 0)
@@ -230,8 +230,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     @Override
-    public void prove(SnapshotStore.Reader snapshot) throws StorageException {
-        type.prove(entry.name(), snapshot);
+    public void verify(SnapshotStore.Reader snapshot) throws StorageException {
+        type.verify(entry.name(), snapshot);
     }
 
     @Override
@@ -365,7 +365,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         NodeLog.setLogContext(null);
         String name = entry.name();
-        host.herald().dispatch(listener -> listener.groupStopped(name, cause));
+        host.listeners().dispatch(listener -> listener.groupStopped(name, cause));
     }
 
     /** Stops the group and ends all pending calls. The group sends no messages afterwards. */
@@ -435,7 +435,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         if (running == null) {
             return;
         } else if (leader == 0
-                || (leader != own.host() && !loop.peers().get(leader).isInTouch())) {
+                || (leader != own.host() && !loop.peers().get(leader).isReachable())) {
             loop.tickScheduler().hurry(place);
         } else {
             loop.tickScheduler().wake(place);
@@ -451,12 +451,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /** If this member is the leader, transfers leadership to the group's member on another host. */
-    void handOver(Placement to) {
+    void transferLeadership(Placement to) {
         RunningGroup run = running;
         if (run != null) {
             // A transfer requires a recent response from the target. The target responds to heartbeats, which are sent
             // only on ticks, so the group is woken and given ticks now.
-            run.handOver(to.member());
+            run.transferLeadership(to.member());
             visit();
         }
     }
@@ -471,7 +471,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                         .mayOfferTo(to.member(), to.host() == entry.preferred(), loop.nowNanos());
     }
 
-    /** Like {@link #handOver}, but only if the other member turns out to be no less fit to lead than this one. */
+    /** Like {@link #transferLeadership}, but only if the other member turns out to be no less fit to lead than this one. */
     void offerLeadership(Placement to) {
         RunningGroup run = running;
         if (run != null) {

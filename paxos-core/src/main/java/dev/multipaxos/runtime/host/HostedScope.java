@@ -31,7 +31,7 @@ public final class HostedScope<S extends StateMachine<C, R>, C, R> implements Re
     private final DeferredRuntime<HostRuntime> host;
     private final GroupType<S, C, R> type;
     private final String name;
-    private final AtomicBoolean hasAskedCatalog = new AtomicBoolean();
+    private final AtomicBoolean hasQueriedCatalog = new AtomicBoolean();
     private boolean isCatalogCurrent; // guarded by this
     private @Nullable Integer groupId; // guarded by this
 
@@ -51,12 +51,12 @@ public final class HostedScope<S extends StateMachine<C, R>, C, R> implements Re
         } else if (started == null) {
             return State.WAITING;
         }
-        if (!hasAskedCatalog.getAndSet(true)) {
+        if (!hasQueriedCatalog.getAndSet(true)) {
             CompletableFuture<?> unused = started.catalogNode().readBarrier().whenComplete((slot, failure) -> {
                 if (failure == null) {
                     onCatalogCurrent(started);
                 } else {
-                    hasAskedCatalog.set(false);
+                    hasQueriedCatalog.set(false);
                 }
             });
         }

@@ -9,6 +9,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
@@ -18,13 +19,12 @@ import dev.multipaxos.runtime.execution.SnapshotInput;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
 import dev.multipaxos.runtime.monitoring.Meters;
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
@@ -62,7 +62,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             HostTransport transport,
             int self,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     /** After each start of the host, this many snapshots of this group type are verified by a test restore. */
     private static final int VERIFIED_SNAPSHOTS = 16;
@@ -84,7 +84,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             int version,
             StateMachine<C, R> stateMachine,
             Codec<C> commands,
-            Codec<R> answers)
+            Codec<R> results)
             implements GroupConfig<C, R> {}
 
     private final Parts host;
@@ -103,7 +103,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         this.type = type;
         this.meters = new Meters(host.self(), host.time());
         this.listener = ListenerDispatcher.toMeters(host.self(), meters);
-        this.limits = host.limits().withAlpha(GroupFounding.ALPHA).withRing(4 * GroupFounding.ALPHA);
+        this.limits = host.limits().withAlpha(GroupBootstrap.ALPHA).withRing(4 * GroupBootstrap.ALPHA);
         this.retention = host.settings().nodeRetention();
     }
 
@@ -181,7 +181,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                 type.answers());
         NodeIdentity catalog = host.catalogNode().identity();
         boolean isRestored =
-                catalog.founding().origin() != null || !entry.seed().equals(GroupEntry.Seed.NONE);
+                catalog.bootstrapConfig().origin() != null || !entry.seed().equals(GroupEntry.Seed.NONE);
         Wiring wiring = new Wiring() {
             @Override
             public TimeSource time() {
@@ -201,7 +201,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return GroupStart.open(
                 config,
                 MemberStart.of(
-                        GroupFounding.of(entry, catalog.founding(), catalog.cluster()),
+                        GroupBootstrap.of(entry, catalog.bootstrapConfig(), catalog.cluster()),
                         entry.placements(),
                         host.settings().forgetsRefusal()),
                 environment.apply(config),
@@ -224,13 +224,13 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      *
      * @throws StorageException if the snapshot cannot be restored
      */
-    void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {
+    void verify(String name, SnapshotStore.Reader snapshot) throws StorageException {
         if (type.isStored() || host.settings().isWitness() || verificationsLeft.get() <= 0) {
             return;
         }
         try {
             NodeIdentity self = host.catalogNode().identity();
-            Execution<C, R> trial = new Execution<>(
+            Execution<C, R> scratch = new Execution<>(
                     make(name, 0),
                     type.commands(),
                     type.answers(),
@@ -240,7 +240,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             SnapshotInput in = new SnapshotInput(snapshot);
             SnapshotPart.Header header = SnapshotCodec.readHeader(in);
             SnapshotCodec.readConfiguration(in);
-            trial.restore(header, in);
+            scratch.restore(header, in);
             if (in.read() >= 0) {
                 throw new IOException("it did not read to the end of the stream");
             }

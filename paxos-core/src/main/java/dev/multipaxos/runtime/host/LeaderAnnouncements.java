@@ -22,7 +22,7 @@ final class LeaderAnnouncements {
      * The maximum number of claims in one heartbeat. The limit keeps heartbeats short, and therefore in order: the
      * transport lets a short message overtake a long one.
      */
-    private static final int IN_A_BEAT_MAX = 256;
+    private static final int CLAIMS_PER_HEARTBEAT_MAX = 256;
 
     private final TreeMap<Long, Claim> byNumber = new TreeMap<>();
     private final Map<Integer, Long> numbers = new HashMap<>(); // Keyed by group.
@@ -52,7 +52,7 @@ final class LeaderAnnouncements {
         List<Claim> claims = new ArrayList<>();
         sentUpTo = last;
         for (Map.Entry<Long, Claim> claim : byNumber.tailMap(from, false).entrySet()) {
-            if (claims.size() == IN_A_BEAT_MAX) {
+            if (claims.size() == CLAIMS_PER_HEARTBEAT_MAX) {
                 sentUpTo = claim.getKey() - 1;
                 break;
             }

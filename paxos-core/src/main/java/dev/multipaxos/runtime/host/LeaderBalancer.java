@@ -27,7 +27,7 @@ final class LeaderBalancer {
     /** The components of the host that this class uses. */
     record Parts(
             Catalog catalog,
-            ListenerQueue<HostListener> herald,
+            ListenerQueue<HostListener> listeners,
             int self,
             Timing timing,
             FitnessReports fitness,
@@ -133,7 +133,7 @@ final class LeaderBalancer {
                 }
             } else if (group.running() != null && view.takeLeaderless(nowNanos, LEADERLESS_NANOS)) {
                 String name = group.entry().name();
-                host.herald().dispatch(listener -> listener.groupLeaderless(name));
+                host.listeners().dispatch(listener -> listener.groupLeaderless(name));
             }
         }
         Map<Integer, Long> loads = eligibleHostLoads();
@@ -141,7 +141,7 @@ final class LeaderBalancer {
         led.removeIf(group -> pinnedUntilNanos.containsKey(group.entry().id()));
         isDrained &= nowNanos - drainedUntilNanos < 0;
         if (isDrained) {
-            handOverAll(led, loads, nowNanos);
+            transferAll(led, loads, nowNanos);
             return;
         }
         unevenChecks = loads.values().stream().anyMatch(other -> other < MARGIN * load) ? unevenChecks + 1 : 0;
@@ -149,7 +149,7 @@ final class LeaderBalancer {
         int left = TRANSFERS_MAX;
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
-            left -= (isUneven || group.entry().preferred() != 0) && handOver(group, loads, nowNanos) ? 1 : 0;
+            left -= (isUneven || group.entry().preferred() != 0) && transferLeadership(group, loads, nowNanos) ? 1 : 0;
         }
         if (left < TRANSFERS_MAX) {
             settledNanos = nowNanos + SETTLE_TIMEOUTS * host.links().timeoutNanosMax();
@@ -157,7 +157,7 @@ final class LeaderBalancer {
     }
 
     /** Transfers the leadership of each group to its preferred host if possible, and else to its least loaded host. */
-    private void handOverAll(List<HostedGroup<?, ?, ?>> led, Map<Integer, Long> loads, long nowNanos) {
+    private void transferAll(List<HostedGroup<?, ?, ?>> led, Map<Integer, Long> loads, long nowNanos) {
         int left = DRAIN_TRANSFERS_MAX;
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
@@ -172,8 +172,8 @@ final class LeaderBalancer {
                     .min(Comparator.comparingLong(
                             one -> one.host() == entry.preferred() ? -1 : loads.getOrDefault(one.host(), 0L)))
                     .orElse(null);
-            if (successor != null && group.view().takeHandOver(nowNanos, electionNanos)) {
-                group.handOver(successor);
+            if (successor != null && group.view().takeTransferAttempt(nowNanos, electionNanos)) {
+                group.transferLeadership(successor);
                 loads.merge(successor.host(), group.view().weight(), Long::sum);
                 left--;
             }
@@ -183,9 +183,9 @@ final class LeaderBalancer {
     /** {@return the loads of the hosts that can take over the leadership of groups} */
     private Map<Integer, Long> eligibleHostLoads() {
         Map<Integer, Long> loads = new HashMap<>();
-        for (int id : peers.inTouch()) {
+        for (int id : peers.reachable()) {
             Peer peer = peers.get(id);
-            if (peer.lastStatus().able()
+            if (peer.lastStatus().canLead()
                     && !host.catalog().isWitness(id)
                     && peer.lastStatus().load() < DRAINED_LOAD
                     && peer.steadyTicks()
@@ -196,13 +196,13 @@ final class LeaderBalancer {
         return loads;
     }
 
-    private boolean handOver(HostedGroup<?, ?, ?> group, Map<Integer, Long> loads, long nowNanos) {
+    private boolean transferLeadership(HostedGroup<?, ?, ?> group, Map<Integer, Long> loads, long nowNanos) {
         GroupEntry entry = group.entry();
         long weight = group.view().weight();
         Placement successor = entry.isMoving() ? null : successor(group, weight, loads);
         if (successor == null
                 || !group.view()
-                        .takeHandOver(nowNanos, (entry.preferred() == 0 ? STAY_ELECTIONS : 1) * electionNanos)) {
+                        .takeTransferAttempt(nowNanos, (entry.preferred() == 0 ? STAY_ELECTIONS : 1) * electionNanos)) {
             return false;
         }
         group.offerLeadership(successor);

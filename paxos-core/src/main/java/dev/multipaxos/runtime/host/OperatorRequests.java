@@ -7,14 +7,14 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Permission;
-import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.backup.PositionReport;
 import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.SeedUploads;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
@@ -29,12 +29,12 @@ import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.SeedPart;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Describe;
 import dev.multipaxos.wire.client.ClientMessage.Description;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.Named;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ClientMessage.Unrouted;
@@ -65,7 +65,7 @@ final class OperatorRequests {
             SharedJournal journal,
             Catalog catalog,
             int self,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     private static final int PAGE_BYTES = 512 << 10;
 
@@ -106,19 +106,19 @@ final class OperatorRequests {
                 Optional.<String>empty(),
                 () -> Optional.ofNullable(refusal.get()),
                 denial -> denial.ifPresentOrElse(
-                        why -> clients.send(connection, new Operated(id, Status.REFUSED, why)), action));
+                        why -> clients.send(connection, new AdminResponse(id, Status.REFUSED, why)), action));
         if (!isAccepted) {
             postpone(connection, id);
         }
     }
 
     private void postpone(long connection, long id) {
-        clients.send(connection, new Operated(id, Status.OVERLOADED, "too many calls are pending"));
+        clients.send(connection, new AdminResponse(id, Status.OVERLOADED, "too many calls are pending"));
     }
 
     // ---- the catalog
 
-    void onCatalogRequest(long connection, Caller caller, Operate request) {
+    void onCatalogRequest(long connection, Caller caller, AdminRequest request) {
         boolean readsNames = request.task() == Task.SNAPSHOT_PART || request.task() == Task.LOG;
         Runnable forward = () -> {
             if (clients.isOpen(connection)) {
@@ -143,13 +143,13 @@ final class OperatorRequests {
     }
 
     /** Renews or ends a backup's lease, for the catalog and for all groups. */
-    private Operated onLease(Operate request) {
+    private AdminResponse onLease(AdminRequest request) {
         host.catalogNode().assembly().transfers().lease(request);
-        return host.journal().leases().answer(request, loop.nowNanos());
+        return host.journal().leases().handle(request, loop.nowNanos());
     }
 
-    private void respondOffLoop(long connection, long id, Supplier<Operated> response) {
-        if (!authorizer.run(response, operated -> clients.send(connection, operated))) {
+    private void respondOffLoop(long connection, long id, Supplier<AdminResponse> response) {
+        if (!authorizer.run(response, adminResponse -> clients.send(connection, adminResponse))) {
             postpone(connection, id);
         }
     }
@@ -158,14 +158,14 @@ final class OperatorRequests {
      * Responds with this host's status. Other hosts need no permission for this request, because they use it to find
      * out whether a host can be stopped safely.
      */
-    private Operated status(Caller caller, long id) {
+    private AdminResponse status(Caller caller, long id) {
         String refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {
-            return new Operated(id, Status.REFUSED, refusal);
+            return new AdminResponse(id, Status.REFUSED, refusal);
         }
         HostStatus status = loop.status();
         boolean showsNames = refusalForAllGroups(caller, Action.OPERATE) == null;
-        return new Operated(id, Status.OK, StatusText.write(showsNames ? status : status.withoutGroupNames()));
+        return new AdminResponse(id, Status.OK, StatusText.write(showsNames ? status : status.withoutGroupNames()));
     }
 
     /**
@@ -193,8 +193,8 @@ final class OperatorRequests {
     void onNamed(long connection, Caller caller, Named named) throws WireException {
         ClientMessage request = ClientCodec.decode(named.frame());
         long id;
-        if (request instanceof Operate operate) {
-            id = operate.id();
+        if (request instanceof AdminRequest adminRequest) {
+            id = adminRequest.id();
         } else if (request instanceof Describe describe) {
             id = describe.id();
         } else {
@@ -252,11 +252,12 @@ final class OperatorRequests {
                             "the group with this name on host " + host.self()
                                     + " is a different group: it was removed and created again, or belongs to another cluster",
                             List.of()));
-        } else if (request instanceof Operate operate) {
-            if (operate.task() == Task.HAND_OVER && Placement.hostOf(operate.node()) == host.self()) {
+        } else if (request instanceof AdminRequest adminRequest) {
+            if (adminRequest.task() == Task.TRANSFER_LEADERSHIP
+                    && Placement.hostOf(adminRequest.node()) == host.self()) {
                 loop.leaderBalancer().pin(entry.id(), loop.nowNanos());
             }
-            clients.forward(connection, caller, group, ClientCodec.head(withMemberId(operate, entry)));
+            clients.forward(connection, caller, group, ClientCodec.head(withMemberId(adminRequest, entry)));
         } else {
             clients.send(connection, describe(id, open, addresses));
         }
@@ -276,9 +277,11 @@ final class OperatorRequests {
      * Translates the new leader's host id into its member id, so that an operator may specify either. The two ids
      * differ after a replica has moved.
      */
-    private static Operate withMemberId(Operate request, GroupEntry entry) {
-        Placement target = request.task() == Task.HAND_OVER ? entry.on(request.node()) : null;
-        return target == null ? request : new Operate(Task.HAND_OVER, target.member(), 0).withId(request.id());
+    private static AdminRequest withMemberId(AdminRequest request, GroupEntry entry) {
+        Placement target = request.task() == Task.TRANSFER_LEADERSHIP ? entry.on(request.node()) : null;
+        return target == null
+                ? request
+                : new AdminRequest(Task.TRANSFER_LEADERSHIP, target.member(), 0).withId(request.id());
     }
 
     /** Describes a group without waking it. The address of each member is the address of its host. */
@@ -299,7 +302,7 @@ final class OperatorRequests {
         }
         return new Description(
                 id,
-                open.node().identity().foundingBytes(),
+                open.node().identity().bootstrapRecord(),
                 replica.self(),
                 replica.register(),
                 contacts,
@@ -324,7 +327,7 @@ final class OperatorRequests {
             case DRAIN ->
                 ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
                     loop.leaderBalancer().drain(TimeUnit.SECONDS.toNanos(request.number()), loop.nowNanos());
-                    clients.send(connection, new Operated(id, Status.OK, ""));
+                    clients.send(connection, new AdminResponse(id, Status.OK, ""));
                 });
             case MOVE -> change.accept(forGroup, () -> calls.move(name, request.host(), request.number()));
             case CANCEL_MOVE -> change.accept(forGroup, () -> calls.cancelMove(name));
@@ -346,7 +349,7 @@ final class OperatorRequests {
             case PAUSE ->
                 ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
                     loop.pause().request(request.number(), loop.nowNanos());
-                    clients.send(connection, new Operated(id, Status.OK, ""));
+                    clients.send(connection, new AdminResponse(id, Status.OK, ""));
                 });
             case CREATE_SEEDED -> {
                 CatalogCommand.Create create = seededCreate(request);
@@ -393,15 +396,15 @@ final class OperatorRequests {
                 || group.entry().seed().digest() != part.digest()) {
             clients.send(
                     connection,
-                    new Operated(id, Status.OVERLOADED, "the host has no replica that waits for this data"));
+                    new AdminResponse(id, Status.OVERLOADED, "the host has no replica that waits for this data"));
         } else if (!groups.awaitsSeed(group)) {
             Status status = group.awaitsData() ? Status.OVERLOADED : Status.ALREADY_ACKNOWLEDGED;
-            clients.send(connection, new Operated(id, status, "the host has not caught up with the catalog"));
+            clients.send(connection, new AdminResponse(id, status, "the host has not caught up with the catalog"));
         } else {
             NodeIdentity hosts = host.catalogNode().identity();
             uploads.add(
                     host.journal().part(group.own().number()),
-                    GroupFounding.of(group.entry(), hosts.founding(), hosts.cluster()),
+                    GroupBootstrap.of(group.entry(), hosts.bootstrapConfig(), hosts.cluster()),
                     group.entry().seed().slot(),
                     part,
                     failure -> host.mailbox().add(ignored -> {
@@ -410,45 +413,45 @@ final class OperatorRequests {
                         }
                         clients.send(
                                 connection,
-                                new Operated(id, failure.isEmpty() ? Status.OK : Status.QUERY_FAILED, failure));
+                                new AdminResponse(id, failure.isEmpty() ? Status.OK : Status.QUERY_FAILED, failure));
                     }));
         }
     }
 
-    private Operated start(long id, Caller caller, Supplier<CompletableFuture<?>> call) {
+    private AdminResponse start(long id, Caller caller, Supplier<CompletableFuture<?>> call) {
         if (changes.size() >= CHANGES_MAX) {
             changes.values().removeIf(CompletableFuture::isDone); // Their operators have probably exited.
         }
         if (changes.size() >= CHANGES_MAX) {
-            return new Operated(id, Status.OVERLOADED, "too many changes are in progress");
+            return new AdminResponse(id, Status.OVERLOADED, "too many changes are in progress");
         }
         lastTicket = lastTicket % Integer.MAX_VALUE + 1;
         try {
             changes.put(new Ticket(caller.name(), lastTicket), call.get());
         } catch (IllegalArgumentException e) {
-            return new Operated(id, Status.REFUSED, String.valueOf(e.getMessage()));
+            return new AdminResponse(id, Status.REFUSED, String.valueOf(e.getMessage()));
         }
         return poll(id, caller, lastTicket);
     }
 
-    private Operated poll(long id, Caller caller, int number) {
+    private AdminResponse poll(long id, Caller caller, int number) {
         Ticket ticket = new Ticket(caller.name(), number);
         CompletableFuture<?> change = changes.get(ticket);
         if (change == null) {
-            return new Operated(
+            return new AdminResponse(
                     id, Status.QUERY_FAILED, "the host no longer knows the request, probably because it was restarted");
         } else if (!change.isDone()) {
-            return new Operated(id, Status.UNKNOWN, number, host.catalog().moves(), 0, Bytes.EMPTY);
+            return new AdminResponse(id, Status.UNKNOWN, number, host.catalog().moves(), 0, Bytes.EMPTY);
         }
         return change.handle((result, failure) -> {
                     if (failure == null) {
                         // For cancelMove, the response's slot field is 1 if a move was cancelled. Otherwise the field
                         // is 0.
-                        return new Operated(
+                        return new AdminResponse(
                                 id, Status.OK, result instanceof Boolean done && done ? 1 : 0, 0, 0, Bytes.EMPTY);
                     }
                     boolean isRefused = failure instanceof PaxosException known && !known.mayHaveBeenApplied();
-                    return new Operated(
+                    return new AdminResponse(
                             id, isRefused ? Status.REFUSED : Status.QUERY_FAILED, String.valueOf(failure.getMessage()));
                 })
                 .join();
@@ -458,10 +461,10 @@ final class OperatorRequests {
      * Builds one page of the list of groups that the caller is allowed to operate. Runs on a worker thread, and wakes
      * no group.
      */
-    private Operated list(Caller caller, HostRequest request) {
+    private AdminResponse list(Caller caller, HostRequest request) {
         String refusal = Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {
-            return new Operated(request.id(), Status.REFUSED, refusal);
+            return new AdminResponse(request.id(), Status.REFUSED, refusal);
         }
         List<GroupPage.Row> rows = new ArrayList<>();
         int room = Math.min(PAGE_BYTES, host.limits().frameBytes() / 2);
@@ -490,6 +493,6 @@ final class OperatorRequests {
             }
             rows.add(row);
         }
-        return new Operated(request.id(), Status.OK, 0, 0, 0, new GroupPage(rows, next, isFiltered).encode());
+        return new AdminResponse(request.id(), Status.OK, 0, 0, 0, new GroupPage(rows, next, isFiltered).encode());
     }
 }

@@ -48,7 +48,7 @@ final class Peer {
     }
 
     /** {@return whether heartbeats currently arrive in both directions} */
-    boolean isInTouch() {
+    boolean isReachable() {
         return isConnected && ticksUntilTimeout > 0 && acknowledgesThisHost;
     }
 
@@ -87,7 +87,7 @@ final class Peer {
 
     HostHeartbeat.Heard heard() {
         return new HostHeartbeat.Heard(
-                ticksUntilTimeout > 0 ? lastStatus.life() : 0, lastStatus.number(), claimsUpTo, lacksClaims);
+                ticksUntilTimeout > 0 ? lastStatus.bootCount() : 0, lastStatus.number(), claimsUpTo, lacksClaims);
     }
 
     /** Restarts the timeout of a peer that has not timed out, because its next heartbeat may be queued on the link. */
@@ -99,21 +99,21 @@ final class Peer {
 
     void pass(int ticks) {
         ticksUntilTimeout = Math.max(0, ticksUntilTimeout - ticks);
-        steadyTicks = isInTouch() ? steadyTicks + ticks : 0;
+        steadyTicks = isReachable() ? steadyTicks + ticks : 0;
     }
 
     /**
      * Handles a heartbeat.
      *
-     * @param ownLife the number of times this host has started
-     * @param patienceTicks the ticks until the peer times out
+     * @param ownBootCount the number of times this host has started
+     * @param newTimeoutTicks the ticks until the peer times out
      * @param changed receives each new claim
      */
-    void onBeat(HostHeartbeat hostHeartbeat, long ownLife, int patienceTicks, Consumer<Claim> changed) {
+    void onHeartbeat(HostHeartbeat hostHeartbeat, long ownBootCount, int newTimeoutTicks, Consumer<Claim> changed) {
         HostHeartbeat.Sender sender = hostHeartbeat.sender();
-        if (sender.life() < lastStatus.life()) {
+        if (sender.bootCount() < lastStatus.bootCount()) {
             return;
-        } else if (sender.life() > lastStatus.life()) {
+        } else if (sender.bootCount() > lastStatus.bootCount()) {
             claims.clear();
             claimsUpTo = 0;
             steadyTicks = 0;
@@ -126,12 +126,12 @@ final class Peer {
                 changed.accept(claim);
             }
         }
-        if (sender.life() > lastStatus.life() || sender.number() >= lastStatus.number()) {
+        if (sender.bootCount() > lastStatus.bootCount() || sender.number() >= lastStatus.number()) {
             lastStatus = sender;
-            ticksUntilTimeout = patienceTicks;
-            timeoutTicks = patienceTicks;
+            ticksUntilTimeout = newTimeoutTicks;
+            timeoutTicks = newTimeoutTicks;
             lacksClaims = more.to() > claimsUpTo;
-            acknowledgesThisHost = hostHeartbeat.heard().life() == ownLife;
+            acknowledgesThisHost = hostHeartbeat.heard().bootCount() == ownBootCount;
             if (acknowledgesThisHost) {
                 echoed = hostHeartbeat.heard().number();
                 outgoingClaims.onHeard(hostHeartbeat.heard());

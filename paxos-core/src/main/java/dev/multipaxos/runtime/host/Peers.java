@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Exchanges heartbeats with the other hosts. In each interval, this host sends one heartbeat to each other host, so
  * idle groups need not send their own heartbeats. This class affects only liveness, never safety. Owned by the loop,
- * except for {@link #inTouch}.
+ * except for {@link #reachable}.
  */
 final class Peers {
 
@@ -32,7 +32,7 @@ final class Peers {
             HostTransport transport,
             SharedJournal journal,
             Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
@@ -45,19 +45,19 @@ final class Peers {
     /** After the timeout has grown, it shrinks again by one tick whenever this many ticks have passed. */
     private static final int REMEMBERED = 32;
 
-    private static final int BEATS_AT_ONCE_MAX = 32;
+    private static final int HEARTBEATS_AT_ONCE_MAX = 32;
 
     private final Parts host;
     private final NodeIdentity self;
     private final int electionTicks;
     private final Map<Integer, Peer> all = new TreeMap<>();
     private final BitSet hasTraffic = new BitSet(); // The hosts from which a frame has arrived since the last tick.
-    private volatile List<Integer> inTouch = List.of();
+    private volatile List<Integer> reachable = List.of();
     private long number;
     private long epoch;
     // Extends the timeout. It rises whenever a peer that has timed out turns out to have been merely slow.
     private int timeoutGrowth;
-    private boolean wasAble = true;
+    private boolean couldLead = true;
 
     Peers(Parts host) {
         this.host = host;
@@ -70,8 +70,8 @@ final class Peers {
     }
 
     /** {@return the hosts that are reachable in both directions, in ascending order} Any thread may call this. */
-    List<Integer> inTouch() {
-        return inTouch;
+    List<Integer> reachable() {
+        return reachable;
     }
 
     /**
@@ -86,8 +86,8 @@ final class Peers {
      * {@return the median round-trip time to the other hosts, measured in heartbeat intervals; the result is at least
      * 1}
      */
-    int lagBeats() {
-        long[] lags = inTouch.stream()
+    int lagHeartbeats() {
+        long[] lags = reachable.stream()
                 .mapToLong(id -> number - get(id).echoed() - 1)
                 .sorted()
                 .toArray();
@@ -96,33 +96,39 @@ final class Peers {
 
     void onConnected(int id, boolean isConnected) {
         get(id).connected(isConnected);
-        notice(get(id));
+        updateReachable(get(id));
     }
 
-    void onBeat(int from, HostHeartbeat hostHeartbeat, Consumer<Claim> changed) {
+    void onHeartbeat(int from, HostHeartbeat hostHeartbeat, Consumer<Claim> changed) {
         HostHeartbeat.Sender sender = hostHeartbeat.sender();
         Envelope envelope = new Envelope(
-                self.cluster(), self.group(), from, self.node(), sender.storageId(), sender.life(), sender.position());
+                self.cluster(),
+                self.group(),
+                from,
+                self.node(),
+                sender.storageId(),
+                sender.bootCount(),
+                sender.position());
         if (!admits(envelope)) {
             return;
         }
         Peer peer = get(from);
         HostHeartbeat.Sender before = peer.lastStatus();
-        if (peer.isSilent() && sender.life() == before.life()) {
+        if (peer.isSilent() && sender.bootCount() == before.bootCount()) {
             timeoutGrowth =
                     Math.min(timeoutGrowth + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
         }
         long silenceNanos = host.catalogNode().assembly().links().silenceNanosMax(from);
-        int patienceTicks = Math.max(
+        int timeoutTicks = Math.max(
                 electionTicks, (int) (silenceNanos / host.timing().tick().toNanos()));
-        peer.onBeat(hostHeartbeat, self.bootCount(), patienceTicks + timeoutGrowth / REMEMBERED, changed);
+        peer.onHeartbeat(hostHeartbeat, self.bootCount(), timeoutTicks + timeoutGrowth / REMEMBERED, changed);
         HostHeartbeat.Sender now = peer.lastStatus();
-        if (now.life() != before.life()
-                || now.able() != before.able()
-                || !now.inTouch().equals(before.inTouch())) {
+        if (now.bootCount() != before.bootCount()
+                || now.canLead() != before.canLead()
+                || !now.reachable().equals(before.reachable())) {
             epoch++;
         }
-        notice(peer);
+        updateReachable(peer);
     }
 
     /** Records that a frame of a group has arrived, which shows that its host is alive. */
@@ -139,20 +145,22 @@ final class Peers {
                 peer.onTraffic();
             }
             peer.pass(ticks);
-            notice(peer);
+            updateReachable(peer);
         }
         hasTraffic.clear();
     }
 
-    private void notice(Peer peer) {
-        if (peer.isInTouch() != inTouch.contains(peer.id())) {
-            inTouch =
-                    all.values().stream().filter(Peer::isInTouch).map(Peer::id).toList();
+    private void updateReachable(Peer peer) {
+        if (peer.isReachable() != reachable.contains(peer.id())) {
+            reachable = all.values().stream()
+                    .filter(Peer::isReachable)
+                    .map(Peer::id)
+                    .toList();
             epoch++;
             LOG.info(
                     "host {} {} host {}",
                     self.node(),
-                    peer.isInTouch() ? "can reach" : "can no longer reach",
+                    peer.isReachable() ? "can reach" : "can no longer reach",
                     peer.id());
         }
     }
@@ -161,19 +169,19 @@ final class Peers {
      * Sends a heartbeat to every connected host. The heartbeat carries any new claims, which announce the groups that
      * this host leads.
      */
-    void beat(long load, boolean isAble) {
-        if (isAble != wasAble) {
-            wasAble = isAble;
+    void sendHeartbeats(long load, boolean canLead) {
+        if (canLead != couldLead) {
+            couldLead = canLead;
             epoch++;
         }
         Register members = host.catalogNode().replica().register();
         all.values().removeIf(peer -> members.isRemoved(peer.id()) && !peer.isConnected());
         HostHeartbeat.Sender sender = new HostHeartbeat.Sender(
-                self.storageId(), self.bootCount(), host.journal().position(), ++number, inTouch, load, isAble);
+                self.storageId(), self.bootCount(), host.journal().position(), ++number, reachable, load, canLead);
         for (Peer peer : all.values()) {
             for (int i = 0;
                     peer.isConnected()
-                            && i < BEATS_AT_ONCE_MAX
+                            && i < HEARTBEATS_AT_ONCE_MAX
                             && (i == 0 || peer.outgoingClaims().hasUnsent());
                     i++) {
                 host.transport()
@@ -190,8 +198,8 @@ final class Peers {
     }
 
     /** {@return whether this host's last heartbeat reported that it can lead} */
-    boolean isAble() {
-        return wasAble;
+    boolean canLead() {
+        return couldLead;
     }
 
     /**
@@ -203,9 +211,9 @@ final class Peers {
         if (catalog.handshake().problem(envelope.from(), envelope) != null) {
             return false;
         }
-        PeerStorageRecord news = catalog.handshake().recordToPersist(envelope.from());
-        if (news != null) {
-            catalog.storage().note(news, host.catalogNode().replica().promised());
+        PeerStorageRecord record = catalog.handshake().recordToPersist(envelope.from());
+        if (record != null) {
+            catalog.storage().note(record, host.catalogNode().replica().promised());
         }
         return true;
     }

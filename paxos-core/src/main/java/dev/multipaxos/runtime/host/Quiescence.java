@@ -76,14 +76,14 @@ final class Quiescence {
         metEpoch = epoch;
         for (Placement other : entry.placements()) {
             learnRole(other);
-            if (other.host() != self && peers.get(other.host()).lastStatus().life() != 0) {
+            if (other.host() != self && peers.get(other.host()).lastStatus().bootCount() != 0) {
                 // The members of a group perform no handshake with each other. They rely on the handshake between the
                 // catalog members of their hosts.
                 node.handshake().borrow(other.member(), catalogNode.assembly().handshake(), other.host());
-                node.gate().reachable(other.member(), isInTouch(other.member()));
+                node.gate().reachable(other.member(), isReachable(other.member()));
             }
         }
-        if (replica.leader() != 0 && !isInTouch(replica.leader())) {
+        if (replica.leader() != 0 && !isReachable(replica.leader())) {
             node.driver().handle(new Input.LeaderLost(false));
         }
         isOrphaned |= replica.leader() == 0; // This includes a leader that has stepped down for lack of a quorum.
@@ -104,9 +104,9 @@ final class Quiescence {
         }
     }
 
-    private boolean isInTouch(int member) {
+    private boolean isReachable(int member) {
         int on = Placement.hostOf(member);
-        return on == self ? member == replica.self() : peers.get(on).isInTouch();
+        return on == self ? member == replica.self() : peers.get(on).isReachable();
     }
 
     // ---- while this host leads
@@ -194,16 +194,16 @@ final class Quiescence {
     }
 
     /**
-     * {@return the claim with the highest ballot from the other members' hosts} If {@code inTouch} is true, only
+     * {@return the claim with the highest ballot from the other members' hosts} If {@code reachable} is true, only
      * reachable hosts are considered; otherwise only unreachable hosts are considered.
      */
-    private @Nullable Claim highestClaim(boolean inTouch) {
+    private @Nullable Claim highestClaim(boolean reachable) {
         Claim highest = null;
         for (Placement other : entry.placements()) {
             Claim claim = other.host() == self ? null : peers.get(other.host()).claim(entry.id());
             if (claim != null
                     && claim.ballot().node() == other.member()
-                    && isInTouch(other.member()) == inTouch
+                    && isReachable(other.member()) == reachable
                     && (highest == null || highest.ballot().isBelow(claim.ballot()))) {
                 highest = claim;
             }
@@ -242,10 +242,10 @@ final class Quiescence {
         for (int i = 0; i < members.size(); i++) {
             int member = members.member(i);
             if (member == replica.self()
-                    || (isInTouch(member)
+                    || (isReachable(member)
                             && !peers.get(Placement.hostOf(member))
                                     .lastStatus()
-                                    .inTouch()
+                                    .reachable()
                                     .contains(without))) {
                 votes |= members.bit(member);
             }
@@ -258,22 +258,22 @@ final class Quiescence {
      * varies by group, so that the leaders are spread across the hosts.
      */
     private boolean isFirstCandidate() {
-        List<Integer> able = new ArrayList<>();
+        List<Integer> candidates = new ArrayList<>();
         for (Placement one : entry.placements()) {
             Peer peer = one.host() == self ? null : peers.get(one.host());
-            if (peer != null && peer.isInTouch() && peer.lacksClaims()) {
+            if (peer != null && peer.isReachable() && peer.lacksClaims()) {
                 return false;
             }
-            if (isInTouch(one.member())
+            if (isReachable(one.member())
                     && replica.register().isMember(one.member())
                     && !catalog.isWitness(one.host())
-                    && (peer == null ? peers.isAble() : peer.lastStatus().able())) {
-                able.add(one.member());
+                    && (peer == null ? peers.canLead() : peer.lastStatus().canLead())) {
+                candidates.add(one.member());
             }
         }
         int first = 0;
         long highest = Long.MIN_VALUE;
-        for (int member : node.fitnessReports().fittestMachines(able)) {
+        for (int member : node.fitnessReports().fittestMachines(candidates)) {
             int host = Placement.hostOf(member);
             long rank = host == entry.preferred()
                     ? Long.MAX_VALUE

@@ -71,16 +71,16 @@ final class ReplicaMover {
         List<Integer> unable = new ArrayList<>();
         for (Placement one : entry.staying()) {
             HostEntry known = catalog.host(one.host());
-            boolean isAble = one.host() == Placement.hostOf(replica.self())
-                    ? peers.isAble()
-                    : peers.get(one.host()).isInTouch()
-                            && peers.get(one.host()).lastStatus().able();
+            boolean isEligible = one.host() == Placement.hostOf(replica.self())
+                    ? peers.canLead()
+                    : peers.get(one.host()).isReachable()
+                            && peers.get(one.host()).lastStatus().canLead();
             boolean isNew = !register.isMember(one.member());
-            if (known == null || (isNew && (!isAble || replica.storage(one.member()) == 0))) {
+            if (known == null || (isNew && (!isEligible || replica.storage(one.member()) == 0))) {
                 return null;
             }
             voters.add(new Voter(one.member(), known.storageId()));
-            if (!isAble) {
+            if (!isEligible) {
                 unable.add(one.member());
             }
         }

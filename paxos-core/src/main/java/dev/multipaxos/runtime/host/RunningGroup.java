@@ -139,7 +139,7 @@ final class RunningGroup {
     }
 
     /** Begins a leadership transfer, if this member is the leader. A visit must follow. */
-    void handOver(int member) {
+    void transferLeadership(int member) {
         leavePath();
         node.handle(new Input.HandOver(member));
         loop.tickScheduler().wake(place);
@@ -154,7 +154,7 @@ final class RunningGroup {
 
     /** Implements {@link HostedGroup#checkFitness}. */
     void checkFitness() {
-        if (parts.leaderFitness().needsSweep(loop.nowNanos())) {
+        if (parts.leaderFitness().needsCheck(loop.nowNanos())) {
             loop.tickScheduler().wake(place);
         }
     }
@@ -165,7 +165,7 @@ final class RunningGroup {
         work.stop();
         quiescence.withdraw();
         count(0);
-        snapshotIsOver();
+        onSnapshotDone();
     }
 
     // ---- turns
@@ -203,11 +203,11 @@ final class RunningGroup {
         if (holdsTooMuch()) {
             loop.tickScheduler().wake(place);
         }
-        boolean isCalm = node.isCalm() && node.backlogBytes() < FEW_BYTES;
-        afterTurn(isCalm);
+        boolean hasOnlyApplyWork = node.hasOnlyApplyWork() && node.backlogBytes() < FEW_BYTES;
+        afterTurn(hasOnlyApplyWork);
         long now = loop.nowNanos();
-        long calmNanos = isCalm ? Math.min(node.nanosToDeadline(now), work.dueInNanos(now)) : 0;
-        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
+        long slackNanos = hasOnlyApplyWork ? Math.min(node.nanosToDeadline(now), work.dueInNanos(now)) : 0;
+        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, slackNanos);
     }
 
     private int slotsInFlightMax() {
@@ -274,22 +274,22 @@ final class RunningGroup {
      * (see {@link #FEW_BYTES}), the apply thread does not wake the loop merely to report that the group's slots have
      * been executed.
      */
-    private void afterTurn(boolean isCalm) {
-        apply.wakeLoop(!isCalm);
-        if (!isCalm && apply.executedUpTo() >= replica.slotOut()) {
+    private void afterTurn(boolean hasOnlyApplyWork) {
+        apply.wakeLoop(!hasOnlyApplyWork);
+        if (!hasOnlyApplyWork && apply.executedUpTo() >= replica.slotOut()) {
             // The apply thread may have finished before it was told to wake the loop, so request the turn here.
             owner.requestTurn();
         }
         quiescence.claim(false);
         work.afterTurn(loop.nowNanos());
-        view.notice(replica, loop.nowNanos());
-        count(isCalm ? 0 : apply.backlogBytes());
+        view.update(replica, loop.nowNanos());
+        count(hasOnlyApplyWork ? 0 : apply.backlogBytes());
         if (afterSnapshot != null && !parts.snapshots().isTaking()) {
-            snapshotIsOver();
+            onSnapshotDone();
         }
     }
 
-    private void snapshotIsOver() {
+    private void onSnapshotDone() {
         if (afterSnapshot != null) {
             loop.afterPush(afterSnapshot);
             afterSnapshot = null;

@@ -306,7 +306,7 @@ final class SlotPath implements ProposalWindow.Group {
         if (replica.chosenUpTo() == chosenBefore) {
             return;
         }
-        apply.handOver();
+        apply.flush();
         work.scheduleApply();
         if (replica.slotsInFlight() == 0) {
             onIdle();

@@ -27,7 +27,7 @@ final class TickScheduler {
         private boolean isExcused;
         private boolean isSummoned; // Whether the next visit must not be skipped.
         // Whether the group was calm (had only a few slots left to execute) after it last processed input.
-        private boolean isCalm;
+        private boolean hasOnlyApplyWork;
         private long busySince;
         private long nanos; // The time at which the group was queued, or at which its alarm is due.
 
@@ -93,17 +93,17 @@ final class TickScheduler {
      * ticks for now.
      *
      * @param hasGrown whether the group has cast a vote or has learned that a value is chosen
-     * @param calmNanos how long the group can safely go without a visit; 0 if it is not calm
+     * @param slackNanos how long the group can safely go without a visit; 0 if it is not calm
      */
-    void turned(Place place, boolean hasGrown, long calmNanos) {
-        if (place.isCalm || !place.isAwake) {
+    void turned(Place place, boolean hasGrown, long slackNanos) {
+        if (place.hasOnlyApplyWork || !place.isAwake) {
             place.busySince = nowNanos;
         }
-        boolean wasCalm = place.isCalm;
-        place.isCalm = calmNanos > 0;
-        if (place.isCalm && (hasGrown || (place.isExcused && !wasCalm))) {
-            excuse(place, Math.min(calmNanos, lingerNanos));
-        } else if (!place.isCalm && (hasGrown || (place.isExcused && wasCalm))) {
+        boolean hadOnlyApplyWork = place.hasOnlyApplyWork;
+        place.hasOnlyApplyWork = slackNanos > 0;
+        if (place.hasOnlyApplyWork && (hasGrown || (place.isExcused && !hadOnlyApplyWork))) {
+            excuse(place, Math.min(slackNanos, lingerNanos));
+        } else if (!place.hasOnlyApplyWork && (hasGrown || (place.isExcused && hadOnlyApplyWork))) {
             excuse(place, Math.min(intervalNanos, place.busySince + BUSY_VISITS * intervalNanos - nowNanos));
         }
         queue(place, awake);
@@ -114,7 +114,7 @@ final class TickScheduler {
      * {@code nanos}.
      */
     void steady(Place place, long nanos) {
-        place.isCalm = true;
+        place.hasOnlyApplyWork = true;
         excuse(place, Math.min(nanos, lingerNanos));
         queue(place, awake);
     }
@@ -177,8 +177,8 @@ final class TickScheduler {
             hurry(alarms.first());
         }
         long left = TICKED_IN_A_MILLISECOND * TimeUnit.NANOSECONDS.toMillis(tickNanos);
-        long begun = time.nanoTime();
-        for (int visits = 1; left > 0 && (visits % 32 != 0 || time.nanoTime() - begun < tickNanos / 2); visits++) {
+        long startNanos = time.nanoTime();
+        for (int visits = 1; left > 0 && (visits % 32 != 0 || time.nanoTime() - startNanos < tickNanos / 2); visits++) {
             boolean isDue = !awake.isEmpty() && now - awake.getFirst().nanos >= intervalNanos - tickNanos / 2;
             Place next = isDue && (visits % 4 == 0 || hurried.isEmpty()) ? awake.remove() : hurried.poll();
             if (next == null) {

@@ -42,7 +42,7 @@ public final class HistoryWriter implements AutoCloseable {
     }
 
     private final DurableStorage storage;
-    private final BootstrapConfig founding;
+    private final BootstrapConfig bootstrapConfig;
     private final RecordAppender records;
     private final Syncer syncer;
     private SnapshotStore.@Nullable Writer snapshot;
@@ -50,10 +50,10 @@ public final class HistoryWriter implements AutoCloseable {
     private long lastSlot;
 
     /** Creates a writer for the group that has the given bootstrap configuration in the new cluster. */
-    public HistoryWriter(DurableStorage storage, BootstrapConfig founding, Syncer syncer) {
+    public HistoryWriter(DurableStorage storage, BootstrapConfig bootstrapConfig, Syncer syncer) {
         this.storage = storage;
-        this.founding = founding;
-        this.records = new RecordAppender(storage, founding.group());
+        this.bootstrapConfig = bootstrapConfig;
+        this.records = new RecordAppender(storage, bootstrapConfig.group());
         this.syncer = syncer;
     }
 
@@ -76,7 +76,7 @@ public final class HistoryWriter implements AutoCloseable {
             storage.require(new Requirement(old.levels(), "").encode());
         }
         snapshotSlot = old.slot();
-        snapshot = storage.snapshots().create(founding.group(), snapshotSlot);
+        snapshot = storage.snapshots().create(bootstrapConfig.group(), snapshotSlot);
         continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Header(
                 old.slot(),
                 old.logTimeMillis(),
@@ -87,7 +87,7 @@ public final class HistoryWriter implements AutoCloseable {
                 null,
                 InstanceId.UNKNOWN,
                 old.metadata())));
-        continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Configuration(1, founding)));
+        continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Configuration(1, bootstrapConfig)));
     }
 
     public void continueSnapshot(Bytes bytes) throws IOException {
@@ -130,7 +130,7 @@ public final class HistoryWriter implements AutoCloseable {
      * snapshot, because such a state machine is restored from a snapshot only if the start of the log is missing.
      */
     public void trim() throws IOException {
-        storage.trim(founding.group(), snapshotSlot, 0, Long.MAX_VALUE);
+        storage.trim(bootstrapConfig.group(), snapshotSlot, 0, Long.MAX_VALUE);
     }
 
     /** Discards the snapshot unless it was committed. */

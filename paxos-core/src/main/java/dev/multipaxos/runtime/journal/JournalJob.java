@@ -33,7 +33,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         /** Never, because the storage must be called by only one thread. */
         NEVER,
         /** While the loop has no other work and the disk is fast. */
-        WHEN_CALM,
+        WHEN_IDLE,
         /** Always, regardless of other work and of the disk's latency. */
         ALWAYS
     }
@@ -44,10 +44,10 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         /**
          * {@return whether no work is in flight apart from the work of the current turn (iteration) of the event loop}
          */
-        boolean isCalm();
+        boolean hasNoOtherWork();
 
         /** Passes this turn's work to the other threads, so that they continue while the loop waits for the disk. */
-        void handOver();
+        void flush();
 
         /**
          * Reports that records have become durable after the loop itself has written them.
@@ -76,7 +76,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
      * The largest backlog that the loop writes itself. A larger backlog takes too long to copy and sync. The limit does
      * not apply with {@link OnLoop#ALWAYS}.
      */
-    private static final long CALM_BYTES_MAX = 64 << 10;
+    private static final long ON_LOOP_BYTES_MAX = 64 << 10;
 
     private final Runnable wake;
     private final OnLoop onLoop;
@@ -140,8 +140,8 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     @Override
     public void sync(long ticket) {
         tasks.add(syncRequest);
-        if (mayWriteOnLoop() && (onLoop == OnLoop.ALWAYS || context.isCalm())) {
-            context.handOver();
+        if (mayWriteOnLoop() && (onLoop == OnLoop.ALWAYS || context.hasNoOtherWork())) {
+            context.flush();
             if (writeOnLoop()) {
                 context.durable(writer.durable());
                 return;
@@ -165,7 +165,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
      * Submits the queued tasks. They are either written before this method returns, or passed to the journal thread.
      */
     @Override
-    public void handOver() {
+    public void flush() {
         if (!tasks.hasNoUnpublished() && !(mayWriteOnLoop() && writeOnLoop())) {
             push();
         }
@@ -199,7 +199,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     private boolean mayWriteOnLoop() {
         return switch (onLoop) {
             case NEVER -> false;
-            case WHEN_CALM -> !hasSlowTask && backlogBytes.get() <= CALM_BYTES_MAX && tasks.isEmpty();
+            case WHEN_IDLE -> !hasSlowTask && backlogBytes.get() <= ON_LOOP_BYTES_MAX && tasks.isEmpty();
             case ALWAYS -> true;
         };
     }
@@ -214,7 +214,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
             acquireWriteLock();
         }
         try {
-            if (onLoop == OnLoop.WHEN_CALM && !pace.isQuick()) {
+            if (onLoop == OnLoop.WHEN_IDLE && !pace.isQuick()) {
                 return false;
             }
             Thread.interrupted(); // a callback may have left the interrupt flag set, which would close the file
@@ -227,7 +227,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
             setLoopHeld(true);
             writeTaken();
             quiet = false;
-            force();
+            syncJournal();
         } catch (StorageException e) {
             failure = e;
             tasks.finish(); // wakes the journal thread, which throws the failure
@@ -314,7 +314,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
 
     /** Makes the appended records durable if a sync was requested, and wakes the loop. */
     public void sync() throws StorageException {
-        wakeLoopIf(force());
+        wakeLoopIf(syncJournal());
     }
 
     @Override
@@ -354,15 +354,15 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         idle = false;
     }
 
-    private boolean force() throws StorageException {
-        Meters.Begun begun = meters.force();
+    private boolean syncJournal() throws StorageException {
+        Meters.TimerSample sample = meters.sync();
         pace.begin();
-        boolean forced = writer.sync();
-        if (forced) {
+        boolean synced = writer.sync();
+        if (synced) {
             pace.end();
-            meters.forced(begun);
+            meters.synced(sample);
         }
         writingSinceNanos = 0;
-        return forced;
+        return synced;
     }
 }

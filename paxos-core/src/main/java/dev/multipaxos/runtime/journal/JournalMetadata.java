@@ -150,7 +150,7 @@ public final class JournalMetadata {
     }
 
     /** {@return whether the journal records all slots up to this one as chosen} */
-    public boolean vouchesFor(long slot) {
+    public boolean marksChosen(long slot) {
         return slot <= Math.max(chosenUpTo, installed);
     }
 

@@ -43,7 +43,7 @@ public abstract class JournalQueue implements Driver.Journal {
     abstract void addSyncRequest();
 
     /** Submits the queued operations. */
-    public abstract void handOver();
+    public abstract void flush();
 
     /** {@return the bytes that wait to be written} */
     public abstract long backlogBytes();
@@ -72,7 +72,7 @@ public abstract class JournalQueue implements Driver.Journal {
     public void noteNow(RuntimeRecord record, Ballot promised) {
         note(record, promised);
         addSyncRequest();
-        handOver();
+        flush();
     }
 
     /**
@@ -104,7 +104,7 @@ public abstract class JournalQueue implements Driver.Journal {
      */
     public void refuse(StorageRefused refused) {
         addSlowTask(() -> writer.refuse(refused));
-        handOver();
+        flush();
     }
 
     /**
@@ -116,13 +116,13 @@ public abstract class JournalQueue implements Driver.Journal {
     public void backfill(long first, long last, List<Record.Chosen> fetched, LoopEvent<JournalEvents> then) {
         addSlowTask(() -> writer.backfill(first, last, fetched, then));
         addSyncRequest();
-        handOver();
+        flush();
     }
 
     /** Records that all slots up to {@code upTo} are chosen. The records of those slots must already be queued. */
     public void markChosen(long upTo) {
         addSlowTask(() -> writer.restate(new Record.ChosenUpTo(upTo)));
         addSyncRequest();
-        handOver();
+        flush();
     }
 }

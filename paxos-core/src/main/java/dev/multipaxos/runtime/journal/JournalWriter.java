@@ -66,7 +66,7 @@ public final class JournalWriter {
     private volatile long position;
     private volatile DiskSpace space;
     private volatile long appendableBytes; // measured only while the disk is full
-    private volatile long vouchedUpTo;
+    private volatile long durablyChosenUpTo;
     private volatile Record.@Nullable Installed installed; // The last such record that is durable.
     private volatile long trimmedUpTo;
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
@@ -102,7 +102,7 @@ public final class JournalWriter {
         this.position = storage.durablePosition();
         this.space = storage.space();
         this.appendableBytes = space.isFull() ? storage.appendableBytes() : 0;
-        this.vouchedUpTo = vouched();
+        this.durablyChosenUpTo = markedChosenUpTo();
         this.installed = journalMetadata.snapshot();
     }
 
@@ -150,8 +150,8 @@ public final class JournalWriter {
      * {@return the slot up to which the durable journal records all slots as chosen} After a restart, the node recovers
      * the log at least up to this slot. Any thread may call this.
      */
-    public long vouchedUpTo() {
-        return vouchedUpTo;
+    public long durablyChosenUpTo() {
+        return durablyChosenUpTo;
     }
 
     /**
@@ -161,7 +161,7 @@ public final class JournalWriter {
      * @param silentUpTo the slot up to which a snapshot may have been installed, even if the record of that is lost
      */
     public SlotRanges chosenSlots(long silentUpTo) {
-        long upTo = vouchedUpTo; // Read first, because a sync publishes it last.
+        long upTo = durablyChosenUpTo; // Read first, because a sync publishes it last.
         Record.Installed snapshot = installed;
         return JournalMetadata.chosenSlots(snapshot, upTo)
                 .without(snapshot == null ? 1 : snapshot.slot() + 1, silentUpTo);
@@ -172,7 +172,7 @@ public final class JournalWriter {
         return trimmedUpTo;
     }
 
-    private long vouched() {
+    private long markedChosenUpTo() {
         Record.ChosenUpTo mark = journalMetadata.mark();
         return Math.max(journalMetadata.installed(), mark == null ? 0 : mark.slot());
     }
@@ -299,7 +299,7 @@ public final class JournalWriter {
         }
         position = storage.durablePosition();
         installed = journalMetadata.snapshot();
-        vouchedUpTo = vouched();
+        durablyChosenUpTo = markedChosenUpTo();
         durable = appended;
         pollSpace();
         if (trim != null) {

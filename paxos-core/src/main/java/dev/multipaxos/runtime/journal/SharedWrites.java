@@ -75,7 +75,7 @@ public final class SharedWrites {
 
         /** Has no effect, because the host submits the operations of all groups with {@link SharedWrites#push}. */
         @Override
-        public void handOver() {}
+        public void flush() {}
 
         @Override
         public long backlogBytes() {

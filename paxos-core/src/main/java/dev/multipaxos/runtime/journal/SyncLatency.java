@@ -19,7 +19,7 @@ public final class SyncLatency {
     private static final long SLOW_NANOS = 2 * QUICK_NANOS;
 
     /** The approximate number of fsyncs in the moving average. */
-    private static final int FORCES = 16;
+    private static final int AVERAGED_SYNCS = 16;
 
     /** How long a disk counts as slow after it has hung. A disk that has hung once may hang again. */
     private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -32,7 +32,7 @@ public final class SyncLatency {
     private final TimeSource time;
     private final long hangNanos;
     private long averageNanos = SLOW_NANOS; // assume slow until measured
-    private long begunNanos;
+    private long startNanos;
     private boolean hasHung;
     private long hungNanos;
     private long secondNanos; // start of the current second
@@ -63,14 +63,14 @@ public final class SyncLatency {
 
     /** Records the start of an fsync. */
     void begin() {
-        begunNanos = time.nanoTime();
+        startNanos = time.nanoTime();
     }
 
     /** Records the end of an fsync. */
     void end() {
         long now = time.nanoTime();
-        long took = now - begunNanos;
-        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / FORCES;
+        long took = now - startNanos;
+        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / AVERAGED_SYNCS;
         if (took >= hangNanos) {
             hasHung = true;
             hungNanos = now;

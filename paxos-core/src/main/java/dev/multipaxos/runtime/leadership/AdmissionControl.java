@@ -7,12 +7,12 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.service.ClusterDisks;
@@ -147,7 +147,7 @@ public final class AdmissionControl {
      * leader with a hung disk transfers leadership if another member can take over. If all disks are slow, the leader
      * stays for as long as it can accept values.
      */
-    public void notice() {
+    public void poll() {
         boolean wasShort = room.isShort();
         boolean hasChanged = room.hasChanged();
         if (reserve != null) {
@@ -161,11 +161,11 @@ public final class AdmissionControl {
         boolean isHanging = parts.storage().writingNanos() >= hangNanos;
         boolean may = !isWitness && (mustLead || !(lacksSpace || (isHanging && isBehind())));
         parts.fitness().allowToLead(may);
-        handOver(!may || (isHanging && !mustLead));
+        transferLeadership(!may || (isHanging && !mustLead));
         if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {
             mayLead = may;
             parts.driver().handle(new Input.MayLead(may));
-            leadership.notice();
+            leadership.poll();
         }
         if (!hasChanged && wasShort == room.isShort()) {
             return;
@@ -186,7 +186,7 @@ public final class AdmissionControl {
      * Before a leader steps down, it makes one attempt to transfer leadership. If the transfer succeeds, the cluster
      * need not wait for an election timeout.
      */
-    private void handOver(boolean shallLeave) {
+    private void transferLeadership(boolean shallLeave) {
         if (shallLeave && !leaving && leadership.isLeading()) {
             leaving = true;
             leadership.leadershipTransfers().leave(disks.nodes());

@@ -37,7 +37,7 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     private int exactSlots;
     private int slotCommands;
     private long deliveryNanos;
-    private long begunNanos;
+    private long startNanos;
 
     // The part of the current slot that the totals already contain.
     private int countedCommands;
@@ -72,8 +72,8 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         deliveryNanos = 0;
         countedCommands = 0;
         countedNanos = 0;
-        begunNanos = time.nanoTime();
-        advancedNanos = begunNanos | 1;
+        startNanos = time.nanoTime();
+        advancedNanos = startNanos | 1;
         execution.execute(slot, value, this);
         long endNanos = time.nanoTime();
         endedNanos = endNanos | 1;
@@ -83,8 +83,8 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         }
 
         int commands = Math.max(1, slotCommands);
-        long nanos = endNanos - begunNanos - deliveryNanos;
-        exactSlots = endNanos - begunNanos >= commands * CHEAP_NANOS ? EXACT_SLOTS : Math.max(0, exactSlots - 1);
+        long nanos = endNanos - startNanos - deliveryNanos;
+        exactSlots = endNanos - startNanos >= commands * CHEAP_NANOS ? EXACT_SLOTS : Math.max(0, exactSlots - 1);
         advance(commands, nanos);
         if (nanos > slowestSlotNanos(endNanos)) {
             slowestEndNanos = endNanos;
@@ -106,17 +106,17 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     }
 
     @Override
-    public void ended(CommandReader command, Status status, Bytes answer) {
+    public void ended(CommandReader command, Status status, Bytes result) {
         slotCommands++;
         if (exactSlots == 0 && !isSlotLong) {
-            sink.ended(command, status, answer);
+            sink.ended(command, status, result);
         } else {
             long endNanos = time.nanoTime();
             if (endNanos - advancedNanos >= ADVANCE_NANOS) {
-                advance(slotCommands, endNanos - begunNanos - deliveryNanos);
+                advance(slotCommands, endNanos - startNanos - deliveryNanos);
                 advancedNanos = endNanos | 1;
             }
-            sink.ended(command, status, answer);
+            sink.ended(command, status, result);
             deliveryNanos += time.nanoTime() - endNanos;
         }
     }

@@ -87,8 +87,8 @@ final class DistanceTracker {
     }
 
     /** Ends a drain. If the peer has responded since it began, the report that is sent now finds the link empty. */
-    void onDrained(long begunNanos, long nowNanos) {
-        drainedSentNanos = hasConfirmed(begunNanos) ? nowNanos | 1 : 0;
+    void onDrained(long startNanos, long nowNanos) {
+        drainedSentNanos = hasConfirmed(startNanos) ? nowNanos | 1 : 0;
         drainedNanos = UNKNOWN;
     }
 

@@ -60,12 +60,12 @@ public final class FastFailover {
     /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */
     private int firstCandidate(Replica replica) {
         Set<Integer> reachable = connected.get();
-        List<Integer> able = replica.register().members().nodes().stream()
+        List<Integer> candidates = replica.register().members().nodes().stream()
                 .filter(node -> node == replica.self() || reachable.contains(node))
                 .filter(node -> addresses.kind(node) != Contact.Kind.WITNESS)
                 .filter(node -> !disks.nodes().contains(node))
                 .toList();
-        return fitness.fittest(able).stream()
+        return fitness.fittest(candidates).stream()
                 .max(Comparator.comparingInt(addresses::priority).thenComparing(Comparator.reverseOrder()))
                 .orElse(0);
     }

@@ -33,7 +33,7 @@ public abstract class HeldCall<T> extends Call<T> implements ReadTask {
     }
 
     @Override
-    public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
+    public boolean run(StateMachine.Context at, BooleanSupplier mayRespond) {
         return true;
     }
 }

@@ -112,7 +112,7 @@ public final class LeaderFitness {
     }
 
     /** Samples the member, and starts a transfer if one is due. Called periodically while the group is awake. */
-    public void sweep(long nowNanos) {
+    public void check(long nowNanos) {
         reports.update(nowNanos);
         long elapsedNanos = Math.min(nowNanos - checkedNanos, rules.periodNanos());
         checkedNanos = nowNanos;
@@ -128,10 +128,10 @@ public final class LeaderFitness {
     }
 
     /**
-     * Returns whether {@link #sweep} has work to do. A host calls this once per window for each active group that it
+     * Returns whether {@link #check} has work to do. A host calls this once per window for each active group that it
      * leads, because it does not visit a group that makes progress. This method sends no message.
      */
-    public boolean needsSweep(long nowNanos) {
+    public boolean needsCheck(long nowNanos) {
         if (!replica.isLeader()) {
             return false;
         }
@@ -291,7 +291,7 @@ public final class LeaderFitness {
     }
 
     private List<Candidate> successors(long nowNanos) {
-        return reports.of(parts.leadership().leadershipTransfers().able(), nowNanos);
+        return reports.of(parts.leadership().leadershipTransfers().eligible(), nowNanos);
     }
 
     private void transfer(Slowdown why, List<Integer> better) {

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Contact;
 
 /**
@@ -52,7 +52,7 @@ public final class LeaderPriority {
     }
 
     /** Sends a request if one is due. */
-    public void sweep(long nowNanos) {
+    public void requestIfDue(long nowNanos) {
         int present = leadership.leader();
         if (present != leader) {
             leader = present;
@@ -62,7 +62,7 @@ public final class LeaderPriority {
             sinceNanos = nowNanos;
         } else if (nowNanos - sinceNanos
                         >= Backoff.delay(initialDelayNanos, FACTOR_MAX * initialDelayNanos, requestCount)
-                && leadership.leadershipTransfers().askFor(present)) {
+                && leadership.leadershipTransfers().requestTransfer(present)) {
             sinceNanos = nowNanos;
             requestCount++;
         }

@@ -13,9 +13,9 @@ import dev.multipaxos.runtime.calls.LocalAdmission;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.wire.Command;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +97,7 @@ public final class Leadership implements PendingProposals.Target {
     }
 
     /** Checks the current leader, and returns whether the leader or its ballot has changed. */
-    public boolean notice() {
+    public boolean poll() {
         boolean leads = replica.isLeader();
         int known = leads ? self : replica.leader();
         Ballot current = leads ? replica.ballot() : replica.promised();

@@ -39,7 +39,7 @@ public final class LeadershipTransfers {
     private static final class LocalTransferRequest {
         private final TransferLeadershipCall call;
         private int from; // the leader when the request was first checked; 0 until a leader is known
-        private boolean asked;
+        private boolean requested;
 
         LocalTransferRequest(TransferLeadershipCall call) {
             this.call = call;
@@ -90,25 +90,25 @@ public final class LeadershipTransfers {
      * Handles another member's request. A node that is not the leader ignores the request, because the requester will
      * learn which node leads.
      */
-    public void onHandOver(int from, ControlMessage.HandOver wanted) {
+    public void onTransferLeadership(int from, ControlMessage.TransferLeadership wanted) {
         if (replica.isLeader()) {
             String problem = begin(wanted.to());
             if (problem == null) {
                 requesters.add(new TransferRequester(from, wanted.to()));
             } else {
-                parts.outbox().send(from, new ControlMessage.HandOverRefused(wanted.to(), problem));
+                parts.outbox().send(from, new ControlMessage.TransferLeadershipRefused(wanted.to(), problem));
             }
         }
     }
 
     /** Asks the leader to transfer leadership to this node, and returns whether the request was sent. */
-    boolean askFor(int leader) {
-        return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.HandOver(self));
+    boolean requestTransfer(int leader) {
+        return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.TransferLeadership(self));
     }
 
     /** Transfers this node's leadership to the best member that can take over, if there is such a member. */
     void leave(List<Integer> full) {
-        transferToOneOf(able().stream().filter(node -> !full.contains(node)).toList());
+        transferToOneOf(eligible().stream().filter(node -> !full.contains(node)).toList());
     }
 
     /**
@@ -129,9 +129,9 @@ public final class LeadershipTransfers {
     }
 
     /** Handles the leader's refusal of a transfer. */
-    public void onRefused(int from, ControlMessage.HandOverRefused refused) {
+    public void onRefused(int from, ControlMessage.TransferLeadershipRefused refused) {
         for (LocalTransferRequest localTransferRequest : localRequests) {
-            if (localTransferRequest.asked
+            if (localTransferRequest.requested
                     && localTransferRequest.from == from
                     && localTransferRequest.call.to() == refused.to()) {
                 localTransferRequest.call.refuse(refused.why());
@@ -142,14 +142,14 @@ public final class LeadershipTransfers {
     /**
      * Checks the progress of all requests. Called once per iteration of the event loop, before the lease is published.
      */
-    public void notice() {
+    public void poll() {
         if (!requesters.isEmpty() && !replica.isHandingOver()) {
             for (TransferRequester transferRequester : requesters) {
                 if (replica.isLeader()) {
                     parts.outbox()
                             .send(
                                     transferRequester.node(),
-                                    new ControlMessage.HandOverRefused(
+                                    new ControlMessage.TransferLeadershipRefused(
                                             transferRequester.to(), failureReason(transferRequester.to())));
                 }
             }
@@ -157,22 +157,23 @@ public final class LeadershipTransfers {
         }
         if (!localRequests.isEmpty()) {
             localRequests.forEach(this::advance);
-            localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isOver());
+            localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
         }
     }
 
     private void advance(LocalTransferRequest localTransferRequest) {
         int leader = leadership.leader();
-        if (leader == 0 || localTransferRequest.call.isOver()) {
+        if (leader == 0 || localTransferRequest.call.isDone()) {
             return;
         }
         localTransferRequest.from = localTransferRequest.from == 0 ? leader : localTransferRequest.from;
         if (leader != localTransferRequest.from || leader == localTransferRequest.call.to()) {
             localTransferRequest.call.succeed(leader);
-        } else if (!localTransferRequest.asked) {
-            localTransferRequest.asked = true;
-            String problem =
-                    leadership.isLeading() ? begin(localTransferRequest.call.to()) : ask(leader, localTransferRequest);
+        } else if (!localTransferRequest.requested) {
+            localTransferRequest.requested = true;
+            String problem = leadership.isLeading()
+                    ? begin(localTransferRequest.call.to())
+                    : sendRequest(leader, localTransferRequest);
             if (problem != null) {
                 localTransferRequest.call.refuse(problem);
             }
@@ -186,28 +187,28 @@ public final class LeadershipTransfers {
      * transfer might have wrongly found it reachable.
      */
     private String failureReason(int to) {
-        List<Integer> unable = unable();
-        return unable.contains(to)
-                ? cannot(unable)
+        List<Integer> ineligible = ineligible();
+        return ineligible.contains(to)
+                ? cannot(ineligible)
                 : "node " + self + " remains the leader: a pending value was not chosen in time, or the other members"
                         + " did not respond or are too far behind";
     }
 
-    private static String cannot(List<Integer> unable) {
-        return "nodes " + unable
+    private static String cannot(List<Integer> ineligible) {
+        return "nodes " + ineligible
                 + " cannot take over: they cannot be reached, are witnesses, or run an earlier version of the"
                 + " library without leadership transfer";
     }
 
     /** {@return the other members that can take over} */
-    List<Integer> able() {
+    List<Integer> eligible() {
         return replica.register().members().nodes().stream()
                 .filter(node -> node != self && canTakeOver(node))
                 .toList();
     }
 
     /** {@return the other members that cannot take over} */
-    private List<Integer> unable() {
+    private List<Integer> ineligible() {
         return replica.register().members().nodes().stream()
                 .filter(node -> node != self && !canTakeOver(node))
                 .toList();
@@ -218,26 +219,26 @@ public final class LeadershipTransfers {
         if (to != 0 && !replica.register().members().contains(to)) {
             return "node " + to + " is not a member";
         }
-        List<Integer> unable = unable();
+        List<Integer> ineligible = ineligible();
         if (to == 0) {
-            transferToOneOf(able());
+            transferToOneOf(eligible());
         } else {
             parts.fitness().appoint(to);
-            parts.driver().handle(new Input.HandOver(to, unable));
+            parts.driver().handle(new Input.HandOver(to, ineligible));
         }
         if (replica.isHandingOver()) {
             return null;
         }
-        return unable.isEmpty() ? "there is no other member" : cannot(unable);
+        return ineligible.isEmpty() ? "there is no other member" : cannot(ineligible);
     }
 
-    private @Nullable String ask(int leader, LocalTransferRequest localTransferRequest) {
+    private @Nullable String sendRequest(int leader, LocalTransferRequest localTransferRequest) {
         if (!canTakeOver(leader)) {
             return "the leader, node " + leader + ", cannot be reached or runs an earlier version of the library";
         }
         // If the request cannot be sent, it is retried in the next iteration of the event loop.
-        localTransferRequest.asked =
-                parts.outbox().send(leader, new ControlMessage.HandOver(localTransferRequest.call.to()));
+        localTransferRequest.requested =
+                parts.outbox().send(leader, new ControlMessage.TransferLeadership(localTransferRequest.call.to()));
         return null;
     }
 
@@ -252,13 +253,13 @@ public final class LeadershipTransfers {
         return localRequests.isEmpty();
     }
 
-    public void sweep(long nowNanos) {
+    public void checkTimeouts(long nowNanos) {
         for (LocalTransferRequest localTransferRequest : localRequests) {
             if (localTransferRequest.call.deadlineNanos() - nowNanos <= 0) {
                 localTransferRequest.call.expire();
             }
         }
-        localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isOver());
+        localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
     }
 
     public void failAll(StopReason stopReason) {

@@ -37,10 +37,10 @@ final class LinkDrain {
     private final Set<Integer> drainedPeers = new TreeSet<>(); // The peers whose links to this process are empty.
     private boolean isActive;
     private boolean hasResult;
-    private long begunNanos;
+    private long startNanos;
     private long roundTripNanos;
     private long rivalNanos; // The distance of the would-be successor from its quorum.
-    private long askedNanos; // When the peers were last asked to hold back their commands.
+    private long requestedNanos; // When the peers were last asked to hold back their commands.
 
     LinkDrain(FitnessRules rules, Map<Integer, DistanceTracker> links) {
         this.rules = rules;
@@ -57,9 +57,9 @@ final class LinkDrain {
             hasResult = false;
             roundTripNanos = quorumNanos;
             rivalNanos = successorNanos;
-            begunNanos = nowNanos;
+            startNanos = nowNanos;
             drainedPeers.clear();
-            askedNanos = nowNanos - rules.periodNanos();
+            requestedNanos = nowNanos - rules.periodNanos();
         }
     }
 
@@ -77,15 +77,15 @@ final class LinkDrain {
         }
         hasResult = true;
         links.forEach((peer, link) -> hasResult &= link.recentNanos() / 2 > roundTripNanos
-                || (transit.isDrained(peer, begunNanos) && drainedPeers.contains(peer)));
+                || (transit.isDrained(peer, startNanos) && drainedPeers.contains(peer)));
         boolean isNear =
                 links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
-        if (hasResult || isNear || nowNanos - begunNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos) {
+        if (hasResult || isNear || nowNanos - startNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos) {
             isActive = false;
-            links.values().forEach(link -> link.onDrained(begunNanos, nowNanos));
+            links.values().forEach(link -> link.onDrained(startNanos, nowNanos));
             return Purpose.REQUEST;
-        } else if (nowNanos - askedNanos >= rules.periodNanos() / 8) {
-            askedNanos = nowNanos;
+        } else if (nowNanos - requestedNanos >= rules.periodNanos() / 8) {
+            requestedNanos = nowNanos;
             return Purpose.DRAIN;
         }
         return null;
@@ -94,7 +94,7 @@ final class LinkDrain {
     /** {@return the distance to a peer after the last drain, if that drain is recent} */
     long distanceNanos(int peer, long nowNanos) {
         DistanceTracker link = links.get(peer);
-        return link != null && hasResult && nowNanos - begunNanos < VALID_WINDOWS * rules.windowNanos()
+        return link != null && hasResult && nowNanos - startNanos < VALID_WINDOWS * rules.windowNanos()
                 ? link.drainedNanos()
                 : DistanceTracker.UNKNOWN;
     }

@@ -28,9 +28,9 @@ public final class PeerDiskStatus {
     private static final ControlMessage.DiskFull NOTHING = new ControlMessage.DiskFull("");
 
     /** A node's latest report. */
-    private record DiskFullReport(ControlMessage.DiskFull news, long atNanos) {
+    private record DiskFullReport(ControlMessage.DiskFull message, long atNanos) {
         boolean statesFreeSpace() {
-            return news.usableBytes() > 0 || news.isLow();
+            return message.usableBytes() > 0 || message.isLow();
         }
     }
 
@@ -81,11 +81,11 @@ public final class PeerDiskStatus {
             return null;
         }
         DiskFullReport report = reports.get(node);
-        return report == null ? NOTHING : report.news();
+        return report == null ? NOTHING : report.message();
     }
 
     /** Repeats this node's report, and discards the expired reports of other nodes. Called periodically. */
-    public void sweep() {
+    public void refreshReports() {
         hasChanged = true;
         if (!own.equals(NOTHING) && clock.nowNanos() - lastSentNanos >= repeatNanos) {
             sendToAll();
@@ -123,12 +123,12 @@ public final class PeerDiskStatus {
         }
     }
 
-    public void onReport(int node, ControlMessage.DiskFull news) {
+    public void onReport(int node, ControlMessage.DiskFull report) {
         hasChanged = true;
-        if (news.equals(NOTHING)) {
+        if (report.equals(NOTHING)) {
             reports.remove(node);
         } else {
-            reports.put(node, new DiskFullReport(news, clock.nowNanos()));
+            reports.put(node, new DiskFullReport(report, clock.nowNanos()));
         }
     }
 
@@ -140,6 +140,6 @@ public final class PeerDiskStatus {
     /** {@return a node's human-readable report; empty if its disk is not known to be full} */
     public String of(int node) {
         DiskFullReport report = reports.get(node);
-        return report == null ? "" : report.news().why();
+        return report == null ? "" : report.message().why();
     }
 }

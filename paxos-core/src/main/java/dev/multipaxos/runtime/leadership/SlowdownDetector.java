@@ -117,7 +117,7 @@ public final class SlowdownDetector {
     }
 
     /** Updates the results once per period. */
-    public void sweep(long now) {
+    public void update(long now) {
         if (now - nowNanos < rules.periodNanos()) {
             return;
         }

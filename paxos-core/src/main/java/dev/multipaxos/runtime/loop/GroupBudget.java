@@ -3,13 +3,13 @@ package dev.multipaxos.runtime.loop;
 /** One group's share of its host's request budget ({@link RequestBudget}). Thread-safe. */
 public final class GroupBudget extends RequestBudget {
 
-    private final RequestBudget whole;
+    private final RequestBudget hostBudget;
     private final String group;
     private boolean closed; // guarded by this
 
     public GroupBudget(RequestBudget whole, String group, int countMax, long bytesMax) {
         super(countMax, bytesMax);
-        this.whole = whole;
+        this.hostBudget = whole;
         this.group = group;
     }
 
@@ -19,7 +19,7 @@ public final class GroupBudget extends RequestBudget {
             return true; // the call will fail because the group has stopped
         } else if (!super.acquire(calls, size, usesReserve)) {
             return false;
-        } else if (!whole.acquire(calls, size, usesReserve)) {
+        } else if (!hostBudget.acquire(calls, size, usesReserve)) {
             super.leave(calls, size);
             return false;
         }
@@ -30,14 +30,14 @@ public final class GroupBudget extends RequestBudget {
     public synchronized void leave(int calls, long size) {
         if (!closed) {
             super.leave(calls, size);
-            whole.leave(calls, size);
+            hostBudget.leave(calls, size);
         }
     }
 
     @Override
     public void countShed(int calls) {
         super.countShed(calls);
-        whole.countShed(calls);
+        hostBudget.countShed(calls);
     }
 
     /** Gives back to the host's budget all capacity that the stopped group was still using. */
@@ -48,6 +48,6 @@ public final class GroupBudget extends RequestBudget {
 
     @Override
     public String toString() {
-        return super.toString() + " for group \"" + group + "\", and " + whole + " for all groups";
+        return super.toString() + " for group \"" + group + "\", and " + hostBudget + " for all groups";
     }
 }

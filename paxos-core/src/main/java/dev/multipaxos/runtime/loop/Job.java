@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.loop;
 
-
 /**
  * The work that one of a node's threads repeats by calling {@link #step}. Jobs also expose their steps as non-blocking
  * methods, for {@code SteppedNode}.

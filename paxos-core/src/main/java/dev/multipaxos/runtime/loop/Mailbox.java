@@ -38,7 +38,7 @@ public final class Mailbox<L> {
          * Responses to clients. Half of the share is for queued responses, and the other half is for the responses that
          * a turn has drained.
          */
-        ANSWERS(3),
+        RESPONSES(3),
         /** Values read from the journal for lagging members. */
         LOG(1);
 
@@ -182,15 +182,15 @@ public final class Mailbox<L> {
      * @param reply the response
      * @param lost creates the event that closes a connection
      */
-    public void answer(Answer<? super L> reply, LongFunction<LoopEvent<? super L>> lost) {
+    public void addResponse(ResponseEvent<? super L> reply, LongFunction<LoopEvent<? super L>> lost) {
         synchronized (this) {
             if (closed) {
                 return;
             }
-            Share share = share(Part.ANSWERS);
+            Share share = share(Part.RESPONSES);
             if (share.filling > 0 && share.filling + reply.bytes() > share.max / 2) {
                 dropped++;
-                long most = mostAnswered(reply);
+                long most = mostBackloggedConnection(reply);
                 if (most != reply.connection()) {
                     share.filling -= withdraw(most);
                 }
@@ -207,11 +207,11 @@ public final class Mailbox<L> {
     }
 
     /** {@return the connection with the most queued bytes, counting the additional response} */
-    private long mostAnswered(Answer<?> more) {
+    private long mostBackloggedConnection(ResponseEvent<?> more) {
         Map<Long, Long> bytes = new LinkedHashMap<>();
         bytes.put(more.connection(), (long) more.bytes());
         for (LoopEvent<? super L> loopEvent : filling()) {
-            if (loopEvent instanceof Answer<?> reply) {
+            if (loopEvent instanceof ResponseEvent<?> reply) {
                 bytes.merge(reply.connection(), (long) reply.bytes(), Long::sum);
             }
         }
@@ -222,7 +222,7 @@ public final class Mailbox<L> {
     private long withdraw(long connection) {
         long[] bytes = new long[1];
         filling().removeIf(loopEvent -> {
-            if (loopEvent instanceof Answer<?> reply && reply.connection() == connection) {
+            if (loopEvent instanceof ResponseEvent<?> reply && reply.connection() == connection) {
                 bytes[0] += reply.bytes();
                 return true;
             }
@@ -282,7 +282,7 @@ public final class Mailbox<L> {
     public void await(long nanos) {
         owner = Thread.currentThread();
         asleep = true;
-        if (!hasMail() && nanos > 0) {
+        if (!hasEvents() && nanos > 0) {
             LockSupport.parkNanos(this, nanos);
             Thread.interrupted(); // a flag left set by a callback would prevent parking
             // The loop is never stopped by interruption.
@@ -291,7 +291,7 @@ public final class Mailbox<L> {
     }
 
     /** {@return whether the loop was poked or has queued events} */
-    public boolean hasMail() {
+    public boolean hasEvents() {
         return poked || !isEmpty();
     }
 
@@ -309,9 +309,9 @@ public final class Mailbox<L> {
     }
 
     /** Removes obsolete events. The predicate must not match any size-limited event. Any thread. */
-    public void forget(Predicate<LoopEvent<? super L>> isOver) {
+    public void forget(Predicate<LoopEvent<? super L>> isObsolete) {
         synchronized (this) {
-            filling().removeIf(isOver);
+            filling().removeIf(isObsolete);
         }
     }
 

@@ -44,7 +44,7 @@ final class AddressList {
     }
 
     /** Called periodically. */
-    void sweep() {
+    void check() {
         Map<Integer, String> members = addresses.members();
         if (listed.isEmpty() || members.equals(checked)) {
             return;

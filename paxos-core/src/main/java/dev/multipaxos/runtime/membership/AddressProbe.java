@@ -40,7 +40,7 @@ final class AddressProbe {
         @Nullable
         Finding finding;
 
-        long askedNanos;
+        long requestedNanos;
         long polledNanos;
     }
 
@@ -69,8 +69,8 @@ final class AddressProbe {
         if (request != null && request.isDone()) {
             target.finding = findingOf(request.join().response());
             target.request = null;
-        } else if (request == null && (target.finding == null || nowNanos - target.askedNanos >= INTERVAL_NANOS)) {
-            target.askedNanos = nowNanos;
+        } else if (request == null && (target.finding == null || nowNanos - target.requestedNanos >= INTERVAL_NANOS)) {
+            target.requestedNanos = nowNanos;
             target.request = requests.send(address, false);
         }
         return target.finding;
@@ -78,7 +78,7 @@ final class AddressProbe {
 
     private Finding findingOf(@Nullable DiscoveryResponse response) {
         return response instanceof DiscoveryResponse.Initialized node
-                        && node.view().foundingRecord().equals(identity.foundingBytes())
+                        && node.view().bootstrapRecord().equals(identity.bootstrapRecord())
                         && !InstanceId.differ(node.view().instanceId(), handshake.instanceId())
                 ? new Finding(node.view().node(), node.listsRequester(), node.recentJoins())
                 : Finding.NOBODY;

@@ -50,7 +50,7 @@ public final class AutomaticJoin {
     private boolean isCancelled; // whether this node has withdrawn the last request
     private String retirementRefusal = "";
     private boolean servesWithoutVote;
-    private boolean isOver;
+    private boolean isDone;
     private volatile String progress = "";
 
     AutomaticJoin(
@@ -80,8 +80,8 @@ public final class AutomaticJoin {
     }
 
     /** {@return whether the join is complete} */
-    public boolean isOver() {
-        return isOver;
+    public boolean isDone() {
+        return isDone;
     }
 
     /** {@return whether the application's commands and reads may run} Once true, the result stays true. */
@@ -101,7 +101,7 @@ public final class AutomaticJoin {
      * earlier version adds a host without removing its predecessor.
      */
     public List<Integer> remainingPredecessors() {
-        return identity.group() != BootstrapConfig.CATALOG || wasMemberAtStart || isOver
+        return identity.group() != BootstrapConfig.CATALOG || wasMemberAtStart || isDone
                 ? List.of()
                 : addresses.sharingAddressWith(self).stream()
                         .filter(replica.register()::isMember)
@@ -114,7 +114,7 @@ public final class AutomaticJoin {
         // After a restart, only the newest host is taken for a successor. Other hosts must not wait for its groups.
         boolean mayBeSuccessor =
                 !wasMemberAtStart || self == Collections.max(register.members().nodes());
-        if (!mayBeSuccessor || identity.isFounder(self) || register.isRemoved(self)) {
+        if (!mayBeSuccessor || identity.isInitialMember(self) || register.isRemoved(self)) {
             return "";
         } else if (!replicas.isAnnounced(self)) {
             return "it is adding itself to the catalog";
@@ -135,8 +135,8 @@ public final class AutomaticJoin {
     }
 
     /** Called periodically. */
-    void sweep(long nowNanos) {
-        if (isOver) {
+    void checkTimeouts(long nowNanos) {
+        if (isDone) {
             return;
         } else if (hasVote()) {
             report(remainingWork());
@@ -159,7 +159,7 @@ public final class AutomaticJoin {
     private String seekVote(long nowNanos) {
         Probation.Standing standing = probation.standing(replica.leader(), nowNanos);
         ChangeCall last = call;
-        if (last == null || last.isOver()) {
+        if (last == null || last.isDone()) {
             if (standing == null) {
                 return "it is contacting the members";
             }
@@ -181,7 +181,7 @@ public final class AutomaticJoin {
     private boolean hasCaughtUp() {
         long executed = replica.slotOut() - 1;
         long behind = replica.knownUpTo() - executed;
-        return behind < identity.founding().alpha() && (executed > 0 || behind == 0);
+        return behind < identity.bootstrapConfig().alpha() && (executed > 0 || behind == 0);
     }
 
     /** Logs why this node has no vote. The health status does not show that once the node serves. */
@@ -194,13 +194,13 @@ public final class AutomaticJoin {
 
     /** Publishes what this node waits for. An empty reason ends the join. */
     private void report(String why) {
-        isOver = why.isEmpty();
-        progress = isOver || servesWithoutVote ? "" : "it has id " + self + " and has not finished joining: " + why;
+        isDone = why.isEmpty();
+        progress = isDone || servesWithoutVote ? "" : "it has id " + self + " and has not finished joining: " + why;
     }
 
     private ChangeCall request(long nowNanos) {
         ChangeCall last = call;
-        if (last != null && (!last.isOver() || nowNanos - requestedNanos < RETRY_NANOS)) {
+        if (last != null && (!last.isDone() || nowNanos - requestedNanos < RETRY_NANOS)) {
             return last;
         } else if (isCancelled) {
             isCancelled = false;

@@ -89,7 +89,7 @@ public final class AutomaticMembership {
                 changes::storage));
         parts.clients()
                 .setDiscovery(new DiscoveryService(
-                        start.cluster().isEmpty() ? identity.founding().name() : start.cluster(),
+                        start.cluster().isEmpty() ? identity.bootstrapConfig().name() : start.cluster(),
                         identity,
                         changes,
                         parts.handshake(),
@@ -118,13 +118,13 @@ public final class AutomaticMembership {
     }
 
     /** Called periodically. */
-    public void sweep(long nowNanos) {
-        list.sweep();
+    public void checkTimeouts(long nowNanos) {
+        list.check();
         if (parts.replica().leader() != 0) {
-            history.sweep(parts.replica().register(), parts.connected(), nowNanos);
+            history.update(parts.replica().register(), parts.connected(), nowNanos);
         }
         if (join != null) {
-            join.sweep(nowNanos);
+            join.checkTimeouts(nowNanos);
         }
     }
 

@@ -42,7 +42,7 @@ public final class CallsAwaitingJoin {
                                 + join.progress()));
             }
         }
-        calls.removeIf(Call::isOver);
+        calls.removeIf(Call::isDone);
     }
 
     public void failAll(RuntimeException why) {

@@ -36,9 +36,9 @@ record DiscoveryService(
         DiscoveryResponse.Initialized state = new DiscoveryResponse.Initialized(
                 cluster,
                 view,
-                barrier.isOver(),
-                identity.founding().members().stream()
-                        .map(BootstrapConfig.Founder::node)
+                barrier.isDone(),
+                identity.bootstrapConfig().members().stream()
+                        .map(BootstrapConfig.InitialMember::node)
                         .filter(handshake::hasMet)
                         .toList(),
                 connected.get().stream().filter(view.register()::isMember).toList(),

@@ -46,7 +46,7 @@ public final class FeatureLevelMonitor {
      * Checks whether the executed log has raised the levels. If so, makes the new levels a requirement for connecting
      * as a peer and for opening the storage.
      */
-    public void notice() {
+    public void poll() {
         FeatureLevels now = parts.levels().now();
         if (now.equals(levels)) {
             return;

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.PeerLinks;
@@ -24,7 +24,7 @@ public final class IsolationDetector {
     private final TurnClock clock;
     private final long timeoutNanos;
     private long lastReceivedNanos;
-    private long sweptNanos;
+    private long checkedNanos;
 
     public IsolationDetector(GroupConfig<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
@@ -32,14 +32,14 @@ public final class IsolationDetector {
         this.clock = clock;
         this.timeoutNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.lastReceivedNanos = clock.nowNanos();
-        this.sweptNanos = lastReceivedNanos;
+        this.checkedNanos = lastReceivedNanos;
     }
 
     /** Reconnects to all connected peers if the timeout has elapsed. */
-    public void sweep(long lastFrameNanos) {
+    public void checkTimeouts(long lastFrameNanos) {
         // A pause of this process is no silence of its peers, whose messages it may not have read yet.
-        lastReceivedNanos += Math.max(0, clock.nowNanos() - sweptNanos - timeoutNanos / 2);
-        sweptNanos = clock.nowNanos();
+        lastReceivedNanos += Math.max(0, clock.nowNanos() - checkedNanos - timeoutNanos / 2);
+        checkedNanos = clock.nowNanos();
         if (lastFrameNanos - lastReceivedNanos > 0) {
             lastReceivedNanos = lastFrameNanos;
         }

@@ -36,12 +36,12 @@ final class JoinHistory {
     private final Map<Integer, NonMember> nonMembers = new HashMap<>();
     private Map<Integer, String> members; // at the last sweep
     private volatile Set<Integer> waiting = Set.of();
-    private long sweptNanos;
+    private long checkedNanos;
 
     JoinHistory(AddressBook addresses, long nowNanos) {
         this.addresses = addresses;
         this.members = addresses.members();
-        this.sweptNanos = nowNanos;
+        this.checkedNanos = nowNanos;
     }
 
     /** {@return how many nodes at an address have recently become members} */
@@ -56,11 +56,11 @@ final class JoinHistory {
     }
 
     /** Called periodically, while this node knows a leader. Otherwise it might take a new member for a non-member. */
-    void sweep(Register register, Supplier<Set<Integer>> connected, long nowNanos) {
-        if (nowNanos - sweptNanos < INTERVAL_NANOS) {
+    void update(Register register, Supplier<Set<Integer>> connected, long nowNanos) {
+        if (nowNanos - checkedNanos < INTERVAL_NANOS) {
             return;
         }
-        sweptNanos = nowNanos;
+        checkedNanos = nowNanos;
         joins.values().removeIf(recent -> nowNanos - recent.lastNanos() > JOINS_NANOS);
         countJoins(nowNanos);
         for (Contact contact : addresses.contacts()) {

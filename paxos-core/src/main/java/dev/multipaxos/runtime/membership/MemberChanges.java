@@ -11,12 +11,12 @@ import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.MembershipHandler;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.Handshake;
@@ -108,23 +108,23 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /** Checks the progress of the local requests and repeats them. Called periodically. */
-    public void sweep(long nowNanos) {
-        boolean asks = nowNanos - lastSentNanos >= REPEAT_NANOS;
-        lastSentNanos = asks ? nowNanos : lastSentNanos;
+    public void checkTimeouts(long nowNanos) {
+        boolean isRepeatDue = nowNanos - lastSentNanos >= REPEAT_NANOS;
+        lastSentNanos = isRepeatDue ? nowNanos : lastSentNanos;
         Register register = replica.register();
         boolean governed = isInEffect(register);
         for (Iterator<ChangeCall> all = calls.iterator(); all.hasNext(); ) {
             ChangeCall call = all.next();
             call.read(register, governed);
             call.withdrawIfDue(nowNanos);
-            if (!call.isOver()) {
+            if (!call.isDone()) {
                 if (call.deadlineNanos() - nowNanos <= 0) {
                     call.expire();
-                } else if (asks) {
-                    ask(call, register);
+                } else if (isRepeatDue) {
+                    sendRequest(call, register);
                 }
             }
-            if (call.isOver()) {
+            if (call.isDone()) {
                 all.remove();
             }
         }
@@ -141,7 +141,7 @@ public final class MemberChanges implements MembershipHandler {
         return replica.chosenUpTo() >= register.version() + settings.limits().alpha() - 1;
     }
 
-    private void ask(ChangeCall call, Register register) {
+    private void sendRequest(ChangeCall call, Register register) {
         int leader = leadership.leader();
         if (leadership.isLeading()) {
             call.onLeaderProgress(leader, lead(call.buildRequest(register, leader)));
@@ -292,7 +292,9 @@ public final class MemberChanges implements MembershipHandler {
                 && hasInvalidQuorums(
                         changeRequest, count)) { // zones are checked once each new node has reported its zone
             return invalidQuorumsMessage(changeRequest, count, "members");
-        } else if (identity.founding().members().size() == 1 && !hasJoined && identity.isFounder(identity.node())) {
+        } else if (identity.bootstrapConfig().members().size() == 1
+                && !hasJoined
+                && identity.isInitialMember(identity.node())) {
             return "node " + identity.node()
                     + " bootstrapped the cluster alone, so starting it in the same way on an empty"
                     + " directory would bootstrap a second cluster beside the other members. Restart"
@@ -444,7 +446,7 @@ public final class MemberChanges implements MembershipHandler {
     public ClientMessage.Description describe(long id) {
         return new ClientMessage.Description(
                 id,
-                identity.foundingBytes(),
+                identity.bootstrapRecord(),
                 identity.node(),
                 replica.register(),
                 parts.addresses().contacts(),

@@ -6,10 +6,10 @@ import dev.multipaxos.PaxosException.StorageRefused.Reason;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.clock.LeaseClock;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.journal.JournalQueue;
-import dev.multipaxos.runtime.config.GroupConfig;
-import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
@@ -68,7 +68,7 @@ public final class MembershipMonitor {
      *
      * @throws StorageRefused if this node must stop
      */
-    public void notice() {
+    public void poll() {
         Register register = replica.register();
         if (register.version() != version || register.isSettled() != settled) {
             boolean isChange = register.version() != version;

@@ -59,10 +59,10 @@ final class Probation {
         String own = Address.plain(identity.contact().address());
         boolean isExpected = list.contains(own) || (missing != null && !missing.contains(identity.node()));
         boolean isComplete = isExpected || missing != null;
-        boolean asksAll = !isExpected;
+        boolean probesAll = !isExpected;
         int joins = 0;
         for (Map.Entry<Integer, String> member : addresses.members().entrySet()) {
-            if (asksAll || member.getKey() == leader) {
+            if (probesAll || member.getKey() == leader) {
                 AddressProbe.Finding found = probe.at(member.getValue());
                 isComplete &= found != null;
                 if (found != null) {

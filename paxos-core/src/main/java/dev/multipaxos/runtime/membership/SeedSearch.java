@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerEvents;
@@ -30,7 +30,7 @@ public final class SeedSearch {
     private final Transport transport;
     private final Mailbox<? extends PeerEvents> mailbox;
     private final List<String> seeds;
-    private long askedNanos;
+    private long requestedNanos;
     private int turn;
     private int left; // addresses left in this round
     private volatile boolean lastRequestFailed; // whether the last request failed; set by the transport
@@ -49,7 +49,7 @@ public final class SeedSearch {
         this.seeds = settings.joinConfig() == null
                 ? outdatedAddresses(settings, contacts)
                 : settings.joinConfig().seeds();
-        this.askedNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
+        this.requestedNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
     }
 
     /**
@@ -61,25 +61,25 @@ public final class SeedSearch {
                 .map(contact -> Address.plain(contact.address()))
                 .collect(Collectors.toSet());
         return settings.membership().members().stream()
-                .filter(founder -> founder.id() != settings.node() && !known.contains(Address.plain(founder.address())))
-                .map(founder -> founder.address())
+                .filter(member -> member.id() != settings.node() && !known.contains(Address.plain(member.address())))
+                .map(member -> member.address())
                 .toList();
     }
 
     /** Queries the next address if a request is due and a member is unreachable. */
-    public void sweep(boolean isMissing, long nowNanos) {
-        boolean begins = nowNanos - askedNanos >= REQUEST_INTERVAL_NANOS;
+    public void checkTimeouts(boolean isMissing, long nowNanos) {
+        boolean begins = nowNanos - requestedNanos >= REQUEST_INTERVAL_NANOS;
         if (seeds.isEmpty() || !isMissing || !(begins || (lastRequestFailed && left > 0))) {
             return;
         }
         left = (begins ? seeds.size() : left) - 1;
         lastRequestFailed = false;
-        askedNanos = nowNanos;
+        requestedNanos = nowNanos;
         turn = (turn + 1) % seeds.size();
         String seed = seeds.get(turn);
         ClusterJoin.describe(transport, identity.group(), seed, response -> {
             if (response != null
-                    && BootstrapConfigCodec.clusterId(response.foundingRecord()) == identity.cluster()
+                    && BootstrapConfigCodec.clusterId(response.bootstrapRecord()) == identity.cluster()
                     && !InstanceId.differ(response.instanceId(), instanceId.getAsLong())) {
                 mailbox.add(new PeerGate.Described(response.contacts()));
             } else {

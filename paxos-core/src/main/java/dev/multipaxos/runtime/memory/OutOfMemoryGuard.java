@@ -150,8 +150,8 @@ public final class OutOfMemoryGuard {
     }
 
     private void awaitNotification(long nanos) {
-        long begun = System.nanoTime();
-        while (!notified && System.nanoTime() - begun < nanos) {
+        long startNanos = System.nanoTime();
+        while (!notified && System.nanoTime() - startNanos < nanos) {
             pause(POLL_NANOS);
         }
     }

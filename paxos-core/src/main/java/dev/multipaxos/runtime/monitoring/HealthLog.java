@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.monitoring;
 
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class HealthLog {
     private final Supplier<NodeHealth> health;
     private long lastCheckNanos;
     private long lastLoggedNanos; // the time of the last warning, or of the last check that needed no warning
-    private boolean hasComplained;
+    private boolean hasWarned;
     private Set<NodeHealth.Reason> warnedOf = Set.of();
     private long warnedNanos;
     private final Map<NodeHealth.Reason, Long> seenSinceNanos = new EnumMap<>(NodeHealth.Reason.class);
@@ -88,7 +88,7 @@ public final class HealthLog {
     /** Checks the node's health if a check is due, and logs the result. */
     public void logIfDue(long nowNanos) {
         String line = nextLine(nowNanos);
-        if (line != null && hasComplained) {
+        if (line != null && hasWarned) {
             LOG.warn(line);
         } else if (line != null) {
             LOG.info(line);
@@ -170,8 +170,8 @@ public final class HealthLog {
                         nowNanos)
                 .forEach(LOG::warn);
         logClusterWarnings(now, nowNanos);
-        if (now.isReady() && hasComplained) {
-            hasComplained = false;
+        if (now.isReady() && hasWarned) {
+            hasWarned = false;
             return subject + " is ready again";
         } else if (now.isReady()
                 || !now.isLive()
@@ -179,11 +179,11 @@ public final class HealthLog {
                 || now.has(NodeHealth.Reason.AWAITS_FOUNDERS)) {
             lastLoggedNanos = nowNanos;
             return null;
-        } else if (nowNanos - lastLoggedNanos < (hasComplained ? AGAIN_NANOS : GRACE_NANOS)) {
+        } else if (nowNanos - lastLoggedNanos < (hasWarned ? AGAIN_NANOS : GRACE_NANOS)) {
             return null;
         }
         lastLoggedNanos = nowNanos;
-        hasComplained = true;
+        hasWarned = true;
         return subject + " is not ready: "
                 + now.problems().stream()
                         .filter(problem -> problem.reason().keepsFromWork())

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.monitoring;
 
-import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.NodeListener;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import java.util.Collection;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.monitoring;
 
-import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.monitoring.JfrEvents.Lasting;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.EventRecorder.TimedEvent;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class Meters {
      * @param nanos the start time
      * @param event the flight recorder event; null if that event is disabled
      */
-    public record Begun(long nanos, @Nullable Lasting event) {
+    public record TimerSample(long nanos, @Nullable TimedEvent event) {
         private void end(long slot, long size) {
             if (event != null) {
                 event.end(slot, size);
@@ -40,14 +40,14 @@ public final class Meters {
     }
 
     /** The maximum number of fsync durations that are queued while a meter blocks. Further durations are dropped. */
-    private static final int FORCES_MAX = 1_000;
+    private static final int SYNCS_MAX = 1_000;
 
     private final TimeSource time;
-    private final JfrEvents jfrEvents;
+    private final EventRecorder recorder;
     private final List<NodeMeter> all = new CopyOnWriteArrayList<>();
-    private final Queue<Long> forces =
-            new ArrayBlockingQueue<>(FORCES_MAX); // unreported fsync durations, in nanoseconds
-    private final AtomicBoolean complained = new AtomicBoolean();
+    private final Queue<Long> syncDurations =
+            new ArrayBlockingQueue<>(SYNCS_MAX); // unreported fsync durations, in nanoseconds
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     /**
      * Creates an instance without meters.
@@ -56,7 +56,7 @@ public final class Meters {
      */
     public Meters(int node, TimeSource time) {
         this.time = time;
-        this.jfrEvents = JfrEvents.of(node);
+        this.recorder = EventRecorder.of(node);
     }
 
     public void add(NodeMeter meter) {
@@ -67,35 +67,35 @@ public final class Meters {
         all.remove(meter);
     }
 
-    private @Nullable Begun begin(@Nullable Lasting event) {
-        return event == null && all.isEmpty() ? null : new Begun(time.nanoTime(), event);
+    private @Nullable TimerSample begin(@Nullable TimedEvent event) {
+        return event == null && all.isEmpty() ? null : new TimerSample(time.nanoTime(), event);
     }
 
     /** Starts measuring a call. Returns null if no meter is registered. */
-    public @Nullable Begun call() {
+    public @Nullable TimerSample call() {
         return begin(null);
     }
 
     /** {@return the nanoseconds since an operation began} */
-    public long since(Begun begun) {
-        return time.nanoTime() - begun.nanos();
+    public long since(TimerSample sample) {
+        return time.nanoTime() - sample.nanos();
     }
 
     /** Starts measuring a journal fsync. Returns null if it is not measured. */
-    public @Nullable Begun force() {
-        return begin(jfrEvents.force());
+    public @Nullable TimerSample sync() {
+        return begin(recorder.sync());
     }
 
     /**
      * Records a completed fsync. {@link #reportFsyncs} reports it later, because application code must not delay the
      * disk.
      */
-    public void forced(@Nullable Begun begun) {
-        if (begun != null) {
-            long nanos = since(begun);
-            begun.end(0, 0);
+    public void synced(@Nullable TimerSample sample) {
+        if (sample != null) {
+            long nanos = since(sample);
+            sample.end(0, 0);
             if (!all.isEmpty()) {
-                forces.offer(nanos);
+                syncDurations.offer(nanos);
             }
         }
     }
@@ -106,7 +106,7 @@ public final class Meters {
      */
     public void reportFsyncs() {
         if (!all.isEmpty()) {
-            for (Long next = forces.poll(); next != null; next = forces.poll()) {
+            for (Long next = syncDurations.poll(); next != null; next = syncDurations.poll()) {
                 long nanos = next;
                 report(meter -> meter.journalForced(nanos));
             }
@@ -115,20 +115,20 @@ public final class Meters {
 
     /** {@return whether {@link #reportFsyncs} has anything to report} */
     public boolean hasFsyncs() {
-        return !all.isEmpty() && !forces.isEmpty();
+        return !all.isEmpty() && !syncDurations.isEmpty();
     }
 
     /** Starts measuring the execution of a slot. Returns null if it is not measured. */
-    public @Nullable Begun apply() {
-        return begin(jfrEvents.apply());
+    public @Nullable TimerSample apply() {
+        return begin(recorder.apply());
     }
 
     /** Reports that a slot was executed. */
-    public void applied(@Nullable Begun begun, long slot, Value value) {
-        if (begun != null && value instanceof Value.Batch batch) {
-            long nanos = since(begun);
+    public void applied(@Nullable TimerSample sample, long slot, Value value) {
+        if (sample != null && value instanceof Value.Batch batch) {
+            long nanos = since(sample);
             int commands = count(batch);
-            begun.end(slot, commands);
+            sample.end(slot, commands);
             report(meter -> meter.slotExecuted(slot, commands, batch.bytes(), nanos));
         }
     }
@@ -142,27 +142,27 @@ public final class Meters {
     }
 
     /** Starts measuring a snapshot. Returns null if it is not measured. */
-    public @Nullable Begun snapshot() {
-        return begin(jfrEvents.snapshot());
+    public @Nullable TimerSample snapshot() {
+        return begin(recorder.snapshot());
     }
 
     /** Reports that a snapshot was written. */
-    public void wrote(@Nullable Begun begun, long slot, long bytes) {
-        if (begun != null) {
-            long nanos = since(begun);
-            begun.end(slot, bytes);
+    public void wrote(@Nullable TimerSample sample, long slot, long bytes) {
+        if (sample != null) {
+            long nanos = since(sample);
+            sample.end(slot, bytes);
             report(meter -> meter.snapshotWritten(bytes, nanos));
         }
     }
 
     /** Reports a leader change, including the loss of the leader. */
     public void leaderChanged(int leader, long round) {
-        jfrEvents.leaderChanged(leader, round);
+        recorder.leaderChanged(leader, round);
     }
 
     /** Reports that the loop has not run a turn for a long time. */
     public void stalled(long nanos) {
-        jfrEvents.stalled(nanos);
+        recorder.stalled(nanos);
     }
 
     /** Passes an event to all meters, and catches their exceptions. */
@@ -172,7 +172,7 @@ public final class Meters {
             try {
                 notification.accept(meter);
             } catch (Throwable thrown) { // a faulty meter must not stop the node or fail a call
-                if (!complained.getAndSet(true)) {
+                if (!warned.getAndSet(true)) {
                     LOG.warn("{} threw; the node continues, and this is logged only once", meter, thrown);
                 }
             }

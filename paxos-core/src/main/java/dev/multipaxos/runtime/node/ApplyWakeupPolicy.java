@@ -3,10 +3,10 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.wire.BootstrapConfig;
 

@@ -81,9 +81,9 @@ final class KeyRotation {
         try {
             checkRunning();
             storage.reloadKeys();
-            for (long pause = FIRST_PAUSE_MILLIS; !isOver(); pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
+            for (long pause = FIRST_PAUSE_MILLIS; !isDone(); pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
                 rewrite();
-                for (long waited = 0; waited < pause && !isOver(); waited += POLL_MILLIS) {
+                for (long waited = 0; waited < pause && !isDone(); waited += POLL_MILLIS) {
                     Thread.sleep(POLL_MILLIS);
                 }
             }
@@ -103,7 +103,7 @@ final class KeyRotation {
         storage.reencryptSnapshots();
     }
 
-    private boolean isOver() throws StorageException {
+    private boolean isDone() throws StorageException {
         checkRunning();
         EncryptionStatus before = storage.encryption();
         if (before.isRotationFinished() && !before.problem().isEmpty()) {

@@ -1,6 +1,8 @@
 package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.group.Wiring;
@@ -9,12 +11,10 @@ import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.SyncLatency;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
-import dev.multipaxos.runtime.clock.LogClock;
-import dev.multipaxos.runtime.monitoring.Meters;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.store.QueryThreads;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -95,7 +95,7 @@ final class NodeEnvironment implements Environment {
         if (settings.forcesOnLoop()) {
             return JournalJob.OnLoop.ALWAYS;
         }
-        return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
+        return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_IDLE : JournalJob.OnLoop.NEVER;
     }
 
     @Override
@@ -109,9 +109,9 @@ final class NodeEnvironment implements Environment {
     }
 
     @Override
-    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
+    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable requestSessions) {
         return new LogClock(
-                time::currentTimeMillis, () -> time.nanoTime() / 1_000_000, logMillis, timerMillis, askSessions);
+                time::currentTimeMillis, () -> time.nanoTime() / 1_000_000, logMillis, timerMillis, requestSessions);
     }
 
     @Override
@@ -121,7 +121,7 @@ final class NodeEnvironment implements Environment {
 
     @Override
     public int digestMarks() {
-        return ControlMessage.CopyDigest.MARKS_MAX;
+        return ControlMessage.ReplicaDigest.MARKS_MAX;
     }
 
     @Override

@@ -1,22 +1,22 @@
 package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.leadership.LeaderPriority;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
-import dev.multipaxos.runtime.monitoring.HealthLog;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.membership.IsolationDetector;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.membership.SeedSearch;
+import dev.multipaxos.runtime.monitoring.HealthLog;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.startup.SeedCheck;
 import dev.multipaxos.wire.BootstrapConfig;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeLoop implements TransportThreadLoop.Loop {
 
     /** The interval for checking deadlines and retrying requests whose responses were lost. */
-    private static final long SWEEP_NANOS = 20_000_000;
+    private static final long CHECK_INTERVAL_NANOS = 20_000_000;
 
     private final EventLoop loop;
     private final Mailbox<?> mailbox;
@@ -54,7 +54,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private volatile boolean stopping;
     private volatile @Nullable Thread thread; // the thread that runs the turns
     private long tickedNanos;
-    private long sweptNanos;
+    private long checkedNanos;
 
     /**
      * Creates the loop.
@@ -104,7 +104,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         this.tickNanos = settings.timing().tick().toNanos();
         this.ticksPerTurnMax = Math.max(1, settings.timing().electionTicks() / 2);
         this.tickedNanos = now;
-        this.sweptNanos = now;
+        this.checkedNanos = now;
         loop.restrictBy(seedCheck);
         if (health != null) {
             loop.runWhileBlocked(health::logIfDue);
@@ -160,21 +160,21 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
             loop.pass(Math.min(due, ticksPerTurnMax), 1, nowNanos);
             loop.probeLinks();
         }
-        if (nowNanos - sweptNanos >= SWEEP_NANOS) {
-            sweptNanos = nowNanos;
-            sweep(nowNanos);
+        if (nowNanos - checkedNanos >= CHECK_INTERVAL_NANOS) {
+            checkedNanos = nowNanos;
+            checkTimeouts(nowNanos);
         }
     }
 
-    private void sweep(long nowNanos) {
-        loop.sweep(nowNanos);
-        seedCheck.sweep(replica.register().isMember(replica.self()), nowNanos);
-        seeds.sweep(members.isMissingSome(), nowNanos);
-        isolationDetector.sweep(loop.lastFrameNanos());
-        leaderPriority.sweep(nowNanos);
-        disks.sweep();
-        slowdowns.sweep(nowNanos);
-        automaticMembership.sweep(nowNanos);
+    private void checkTimeouts(long nowNanos) {
+        loop.checkTimeouts(nowNanos);
+        seedCheck.checkTimeouts(replica.register().isMember(replica.self()), nowNanos);
+        seeds.checkTimeouts(members.isMissingSome(), nowNanos);
+        isolationDetector.checkTimeouts(loop.lastFrameNanos());
+        leaderPriority.requestIfDue(nowNanos);
+        disks.refreshReports();
+        slowdowns.update(nowNanos);
+        automaticMembership.checkTimeouts(nowNanos);
         if (health != null) {
             health.logIfDue(nowNanos);
         }

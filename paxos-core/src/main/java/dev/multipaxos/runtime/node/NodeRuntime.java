@@ -5,10 +5,10 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
@@ -17,13 +17,13 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
+import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
+import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -281,17 +281,17 @@ public final class NodeRuntime<C, R> {
         RequestBudget own =
                 new RequestBudget(1, 0); // a separate budget, so that pending calls cannot block the transfer
         own.enter(1, 0);
-        long patience = Math.min(
+        long timeoutNanos = Math.min(
                         TRANSFER_TIMEOUT_NANOS,
                         2 * settings.timing().electionTimeout().toNanos())
                 + LeadershipTransfers.networkNanos(assembly.links());
-        TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + patience);
+        TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + timeoutNanos);
         CompletableFuture<Integer> another = call.future();
         if (!assembly.mailbox().add(call)) {
             return;
         }
         try {
-            another.get(patience, TimeUnit.NANOSECONDS);
+            another.get(timeoutNanos, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
             LOG.info(
                     "node {} closes without transferring leadership: {}",

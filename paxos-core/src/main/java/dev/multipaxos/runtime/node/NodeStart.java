@@ -6,12 +6,11 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.config.JoinConfig;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.ClusterJoin;
@@ -19,6 +18,7 @@ import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.List;
@@ -137,7 +137,7 @@ public final class NodeStart {
     public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> configured) throws IOException {
         checkLibraries(configured);
         JoinConfig joinConfig = configured.joinConfig();
-        return joinConfig == null || (joinConfig.foundingRecord().length() > 0 && !joinConfig.isAutomatic())
+        return joinConfig == null || (joinConfig.bootstrapRecord().length() > 0 && !joinConfig.isAutomatic())
                 ? configured
                 : ClusterJoin.complete(configured, joinConfig);
     }

@@ -138,11 +138,11 @@ public final class NodeThreads {
     /** {@return whether the calling thread was interrupted meanwhile} */
     private boolean join(Thread thread, ShutdownWaitBudget shutdownWaitBudget, List<Thread> left) {
         boolean interrupted = false;
-        long begun = System.nanoTime();
-        long looked = begun;
+        long startNanos = System.nanoTime();
+        long looked = startNanos;
         while (thread.getState() != Thread.State.TERMINATED) { // a thread that was just created is not alive yet
             if (thread.getState() == Thread.State.NEW) {
-                if (System.nanoTime() - begun > START_NANOS) {
+                if (System.nanoTime() - startNanos > START_NANOS) {
                     applications.remove(thread);
                     break;
                 }

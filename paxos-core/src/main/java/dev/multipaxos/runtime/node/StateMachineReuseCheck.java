@@ -44,7 +44,7 @@ final class StateMachineReuseCheck {
             }
         }
 
-        private boolean isOver() {
+        private boolean isDone() {
             StateMachine<?, ?> used = machine.get();
             return ended || used == null || (used instanceof DurableStateMachine && runtime != null && !isRunning());
         }
@@ -81,7 +81,7 @@ final class StateMachineReuseCheck {
      */
     static Use use(StateMachine<?, ?> machine, int node) {
         synchronized (USES) {
-            USES.removeIf(Use::isOver);
+            USES.removeIf(Use::isDone);
             for (Use earlier : USES) {
                 if (earlier.machine.get() == machine) {
                     throw new PaxosException.InvalidConfiguration(List.of(earlier.problem()));

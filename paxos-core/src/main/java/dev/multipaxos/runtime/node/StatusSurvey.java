@@ -6,8 +6,8 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class StatusSurvey<T> {
     private CompletableFuture<Optional<T>> request(int member, String address) {
         Response response = new Response(member);
         try {
-            transport.ask(address, hello, ClientCodec.head(new Operate(Operate.Task.STATUS, 0, 0)), response);
+            transport.ask(address, hello, ClientCodec.head(new AdminRequest(AdminRequest.Task.STATUS, 0, 0)), response);
         } catch (RuntimeException e) { // the transport was closed meanwhile
             response.failed(e.toString());
         }
@@ -68,7 +68,8 @@ final class StatusSurvey<T> {
         @Override
         public void answered(Bytes frame) {
             try {
-                if (ClientCodec.decode(frame) instanceof Operated done && done.status() == ClientMessage.Status.OK) {
+                if (ClientCodec.decode(frame) instanceof AdminResponse done
+                        && done.status() == ClientMessage.Status.OK) {
                     String text = done.body().toUtf8();
                     status.complete(
                             StatusText.read(text).node() == member ? Optional.of(parse.apply(text)) : Optional.empty());

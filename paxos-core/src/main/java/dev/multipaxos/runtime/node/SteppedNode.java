@@ -8,10 +8,10 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;
@@ -111,8 +111,8 @@ public final class SteppedNode<C, R> {
     // ---- the loop
 
     /** {@return whether events are waiting for a turn (an iteration) of the event loop} */
-    public boolean hasMail() {
-        return parts.mailbox().hasMail();
+    public boolean hasEvents() {
+        return parts.mailbox().hasEvents();
     }
 
     /** {@return when a turn is due even without events, on the clock of {@link TimeSource#nanoTime}} */
@@ -233,7 +233,7 @@ public final class SteppedNode<C, R> {
      * confirm the storage id.
      */
     public boolean isConfirmed() {
-        return parts.founding().isOver();
+        return parts.bootstrapBarrier().isDone();
     }
 
     /** {@return whether the node would serve a read now without contacting other members} */
@@ -242,8 +242,8 @@ public final class SteppedNode<C, R> {
     }
 
     /** {@return the encoded bootstrap configuration of the cluster} */
-    public Bytes foundingRecord() {
-        return parts.identity().foundingBytes();
+    public Bytes bootstrapRecord() {
+        return parts.identity().bootstrapRecord();
     }
 
     /** {@return the id of the open storage} */

@@ -36,7 +36,7 @@ public final class TransportThreadLoop implements Job {
     private final Runnable turns = this::turn; // allocated once, not per turn
     private final Runnable resume = this::resume;
     private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch stopped = new CountDownLatch(1);
     private @Nullable Throwable thrown; // written before the latch is released
     private long busyNanos; // owned by the transport's thread
 
@@ -72,9 +72,9 @@ public final class TransportThreadLoop implements Job {
     }
 
     private void awaitEnd() {
-        while (over.getCount() > 0) {
+        while (stopped.getCount() > 0) {
             try {
-                if (!over.await(POLL_SECONDS, TimeUnit.SECONDS) && host.isOver() && over.getCount() > 0) {
+                if (!stopped.await(POLL_SECONDS, TimeUnit.SECONDS) && host.isOver() && stopped.getCount() > 0) {
                     thrown = new IllegalStateException(
                             "the transport was closed before its node; close only the node, which closes"
                                     + " the transport");
@@ -87,7 +87,7 @@ public final class TransportThreadLoop implements Job {
     }
 
     private void scheduleTurn() {
-        if (!due.get() && due.compareAndSet(false, true) && over.getCount() > 0) {
+        if (!due.get() && due.compareAndSet(false, true) && stopped.getCount() > 0) {
             host.execute(turns);
         }
     }
@@ -104,14 +104,14 @@ public final class TransportThreadLoop implements Job {
             due.set(true); // resume() is scheduled, and runs this turn
             return;
         }
-        if (over.getCount() == 0) {
+        if (stopped.getCount() == 0) {
             return;
         }
         due.set(false); // before draining the mailbox, so that a later event schedules another turn
         try {
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             OutOfLine.run(loop::turn);
-            busyNanos += System.nanoTime() - begun;
+            busyNanos += System.nanoTime() - startNanos;
             if (busyNanos > BUSY_NANOS_MAX) {
                 host.executeAfterIo(resume);
             }
@@ -119,7 +119,7 @@ public final class TransportThreadLoop implements Job {
             thrown = failure;
         }
         if (thrown != null || loop.isStopping()) {
-            over.countDown();
+            stopped.countDown();
         }
     }
 

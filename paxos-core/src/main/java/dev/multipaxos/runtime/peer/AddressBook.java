@@ -26,7 +26,7 @@ public final class AddressBook {
     private final TreeMap<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, String> connectedAddresses = new HashMap<>();
     private Register register;
-    private boolean begun;
+    private boolean started;
     private boolean moved; // Whether a member has a new address that is not persisted yet.
     private volatile Map<Integer, String> members = Map.of();
 
@@ -45,14 +45,14 @@ public final class AddressBook {
 
     /** Connects to all known nodes. Called after the transport has started. */
     public void begin() {
-        begun = true;
+        started = true;
         contacts.values().forEach(this::connectTo);
     }
 
     /** Records a reported address. */
     public void learn(Contact contact) {
         Contact known = contacts.get(contact.node());
-        if (known == null || contact.isNewsAfter(known)) {
+        if (known == null || contact.supersedes(known)) {
             adopt(contact);
         }
     }
@@ -77,10 +77,10 @@ public final class AddressBook {
         }
         Contact known = contacts.get(contact.node());
         boolean isElsewhere = known == null || !isSame(known.address(), contact.address());
-        moved |= begun && isElsewhere && register.members().contains(contact.node());
+        moved |= started && isElsewhere && register.members().contains(contact.node());
         contacts.put(contact.node(), contact);
         publish();
-        if (begun) {
+        if (started) {
             connectTo(contact);
         }
     }

@@ -28,42 +28,43 @@ public final class BootstrapBarrier {
     private static final long LOG_INTERVAL_NANOS_MAX = 60_000_000_000L;
 
     private final NodeIdentity identity;
-    private final IntConsumer asks;
-    private final long askNanos;
+    private final IntConsumer sendRequest;
+    private final long retryNanos;
     private final int needed;
     // The initial members that have not confirmed this storage.
     private final TreeSet<Integer> silent = new TreeSet<>();
     private int agreed; // The number of initial members that have confirmed this storage.
 
-    private boolean over;
+    private boolean done;
     // Whether enough members have confirmed. The journal record that ends the wait may not be durable yet.
     private boolean enough;
     private volatile List<Integer> awaited;
-    private long askedNanos;
+    private long requestedNanos;
     private long loggedNanos;
     private long logIntervalNanos = LOG_INTERVAL_NANOS;
 
     /**
      * Starts the wait.
      *
-     * @param asks asks an initial member whether it has durably recorded this node's storage id
+     * @param sendRequest asks an initial member whether it has durably recorded this node's storage id
      * @param confirmed whether the journal records that the wait has ended
-     * @param askNanos the retry interval for members that have not responded
+     * @param retryNanos the retry interval for members that have not responded
      */
-    public BootstrapBarrier(NodeIdentity identity, IntConsumer asks, boolean confirmed, long askNanos, long nowNanos) {
+    public BootstrapBarrier(
+            NodeIdentity identity, IntConsumer sendRequest, boolean confirmed, long retryNanos, long nowNanos) {
         this.identity = identity;
-        this.asks = asks;
-        this.askNanos = askNanos;
-        this.askedNanos = nowNanos;
+        this.sendRequest = sendRequest;
+        this.retryNanos = retryNanos;
+        this.requestedNanos = nowNanos;
         this.loggedNanos = nowNanos;
-        identity.founding().members().stream()
-                .map(founder -> founder.node())
+        identity.bootstrapConfig().members().stream()
+                .map(member -> member.node())
                 .filter(node -> node != identity.node())
                 .forEach(silent::add);
         // A member that joins later is identified by the log, and needs no confirmation.
-        this.needed = identity.isFounder(identity.node()) ? needed(silent.size()) : 0;
-        this.over = confirmed || needed == 0;
-        this.awaited = over ? List.of() : List.copyOf(silent);
+        this.needed = identity.isInitialMember(identity.node()) ? needed(silent.size()) : 0;
+        this.done = confirmed || needed == 0;
+        this.awaited = done ? List.of() : List.copyOf(silent);
     }
 
     /**
@@ -75,8 +76,8 @@ public final class BootstrapBarrier {
     }
 
     /** {@return whether the wait is over, so that this node may vote} */
-    public boolean isOver() {
-        return over;
+    public boolean isDone() {
+        return done;
     }
 
     /**
@@ -88,13 +89,13 @@ public final class BootstrapBarrier {
     }
 
     /** Periodically asks the members that have not responded. */
-    public void ask(long nowNanos) {
-        if (over || enough) {
+    public void sendRequests(long nowNanos) {
+        if (done || enough) {
             return;
         }
-        if (nowNanos - askedNanos >= askNanos) {
-            askedNanos = nowNanos;
-            silent.forEach(asks::accept);
+        if (nowNanos - requestedNanos >= retryNanos) {
+            requestedNanos = nowNanos;
+            silent.forEach(sendRequest::accept);
         }
         if (nowNanos - loggedNanos >= logIntervalNanos) {
             loggedNanos = nowNanos;
@@ -114,7 +115,7 @@ public final class BootstrapBarrier {
      * Counts a confirmation. Returns true if it completes the majority, in which case {@link #record} must be written.
      */
     public boolean agrees(int from, ControlMessage.PinReply reply) {
-        if (over || enough || reply.storageId() != identity.storageId() || !silent.remove(from)) {
+        if (done || enough || reply.storageId() != identity.storageId() || !silent.remove(from)) {
             return false;
         }
         agreed++;
@@ -145,7 +146,7 @@ public final class BootstrapBarrier {
             return removed(identity, " The other member reported: " + fact(refusal));
         }
         // The log records a different storage id for this node.
-        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) {
+        if (cause == Cause.ANOTHER_STORAGE && !identity.isInitialMember(identity.node())) {
             return new StorageRefused(
                     Reason.LOST_MEMORY,
                     "node id " + identity.node()
@@ -156,7 +157,7 @@ public final class BootstrapBarrier {
                             + " same free id. The other member reported: " + fact(refusal));
         }
         boolean old = cause == Cause.OLD_COPY;
-        if (!old && over) {
+        if (!old && done) {
             return null;
         }
         return old
@@ -204,7 +205,7 @@ public final class BootstrapBarrier {
 
     /** Ends the wait once the record is durable. */
     public void confirmed() {
-        over = true;
+        done = true;
         awaited = List.of();
         LOG.info(
                 "node {} votes from now on: {} of the other initial members have recorded its storage id",

@@ -9,7 +9,7 @@ import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
@@ -46,7 +46,7 @@ public record BootstrapCheck(
     public static BootstrapCheck of(NodeSettings<?, ?> settings) throws StorageException {
         JoinConfig joinConfig = settings.joinConfig();
         if (joinConfig != null) {
-            BootstrapCheck found = found(joinConfig.foundingRecord());
+            BootstrapCheck found = found(joinConfig.bootstrapRecord());
             checkKind(settings, found.record());
             return found;
         }
@@ -133,7 +133,7 @@ public record BootstrapCheck(
                 quorums.phase1(),
                 quorums.phase2(),
                 membership.members().stream()
-                        .map(member -> new Founder(member.id(), member.address(), member.zone()))
+                        .map(member -> new InitialMember(member.id(), member.address(), member.zone()))
                         .toList());
     }
 
@@ -141,13 +141,13 @@ public record BootstrapCheck(
      * Computes the feature levels that a node supports. Size limits are included only if they exceed the limits in the
      * founding record.
      */
-    public static FeatureLevels levels(GroupConfig<?, ?> settings, BootstrapConfig founded) {
+    public static FeatureLevels levels(GroupConfig<?, ?> settings, BootstrapConfig bootstrapConfig) {
         Limits limits = settings.limits();
         return new FeatureLevels(
                 FeatureLevels.KNOWN,
                 settings.version(),
-                limits.valueBytes() > founded.valueBytesMax() ? limits.valueBytes() : 0,
-                limits.frameBytes() > founded.frameBytesMax() ? limits.frameBytes() : 0);
+                limits.valueBytes() > bootstrapConfig.valueBytesMax() ? limits.valueBytes() : 0,
+                limits.frameBytes() > bootstrapConfig.frameBytesMax() ? limits.frameBytes() : 0);
     }
 
     /**
@@ -174,7 +174,7 @@ public record BootstrapCheck(
     /** {@return a copy of the record with each address rewritten by the function} */
     public static BootstrapConfig withAddresses(BootstrapConfig record, UnaryOperator<String> written) {
         return record.withMembers(record.members().stream()
-                .map(founder -> new Founder(founder.node(), written.apply(founder.address()), founder.zone()))
+                .map(member -> new InitialMember(member.node(), written.apply(member.address()), member.zone()))
                 .toList());
     }
 
@@ -286,9 +286,9 @@ public record BootstrapCheck(
     private static Map<Integer, String> addresses(BootstrapConfig record, UnaryOperator<String> written) {
         return record.members().stream()
                 .collect(Collectors.toMap(
-                        Founder::node,
-                        founder -> written.apply(founder.address())
-                                + (founder.zone().isEmpty() ? "" : " in zone " + founder.zone()),
+                        InitialMember::node,
+                        member -> written.apply(member.address())
+                                + (member.zone().isEmpty() ? "" : " in zone " + member.zone()),
                         (a, b) -> a,
                         TreeMap::new));
     }

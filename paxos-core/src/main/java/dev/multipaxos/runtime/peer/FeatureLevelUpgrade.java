@@ -74,8 +74,8 @@ public final class FeatureLevelUpgrade {
             Handshake handshake,
             Supplier<Set<Integer>> connected) {
         this.identity = identity;
-        this.others = identity.founding().members().stream()
-                .map(founder -> founder.node())
+        this.others = identity.bootstrapConfig().members().stream()
+                .map(member -> member.node())
                 .filter(node -> node != identity.node())
                 .toList();
         this.batchBytes = batchBytes;

@@ -79,7 +79,7 @@ public final class FlowControl implements Driver.Network {
             lastHeartbeat = heartbeat;
             outbox.offer(to, heartbeat);
         } else if (message instanceof TakeOver takeOver) {
-            handOver(to, takeOver);
+            sendTakeOver(to, takeOver);
         } else if (message instanceof CatchUpRequest && links.link(to).awaitsFirstSample()) {
             return; // Without the round trip, the protocol would soon ask another member for the same slots.
         } else if (outbox.offer(to, message) && message instanceof Promise chunk) {
@@ -105,7 +105,7 @@ public final class FlowControl implements Driver.Network {
      * Sends a {@code TakeOver} after the proposals that wait for the window. The last heartbeat has passed them, so it
      * is repeated to tell the successor that they are chosen. Otherwise the successor would have to fetch them.
      */
-    private void handOver(int to, TakeOver takeOver) {
+    private void sendTakeOver(int to, TakeOver takeOver) {
         SendWindow window = links.link(to).window();
         Heartbeat heartbeat = lastHeartbeat;
         Runnable send = () -> {
@@ -123,8 +123,8 @@ public final class FlowControl implements Driver.Network {
         FollowerFlow follower = follower(to);
         int bytes = frameBytes(reply.values());
         if (outbox.offer(to, reply)) {
-            boolean isFirstPart = !follower.hasAnswered();
-            follower.onAnswer(reply.fromSlot(), bytes);
+            boolean isFirstPart = !follower.hasResponded();
+            follower.onResponse(reply.fromSlot(), bytes);
             if (isFirstPart && bytes > CHEAP_BYTES_MAX && follower.isWorthWaiting()) {
                 announce(to, false); // Otherwise the member would soon ask another member for the same slots.
             }
@@ -209,8 +209,8 @@ public final class FlowControl implements Driver.Network {
     }
 
     /** Handles a peer's notice that its response is in transit. */
-    public void onResponsePending(int from, ResponsePending notice, Driver driver) {
-        driver.handle(notice.isPromise() ? new Input.PromisePending(from) : new Input.CatchUpPending(from));
+    public void onResponsePending(int from, ResponsePending pending, Driver driver) {
+        driver.handle(pending.isPromise() ? new Input.PromisePending(from) : new Input.CatchUpPending(from));
     }
 
     /**
@@ -234,9 +234,9 @@ public final class FlowControl implements Driver.Network {
     }
 
     /** Forgets the members that have left the group, and advances the questions about slots. Called periodically. */
-    public void sweep(Replica replica) {
+    public void maintain(Replica replica) {
         followers.removeIf(follower -> replica.register().isRemoved(follower.member()));
-        followers.forEach(follower -> follower.values().sweep(links.nowNanos()));
+        followers.forEach(follower -> follower.values().requestProbe(links.nowNanos()));
     }
 
     private FollowerFlow follower(int member) {

@@ -11,10 +11,10 @@ import dev.multipaxos.core.Message.Accept;
 final class FollowerFlow {
 
     /** A member that needs more after a response of this size is far behind. A full response is twice as large. */
-    private static final int LARGE_ANSWER_BYTES = 1 << 20;
+    private static final int LARGE_RESPONSE_BYTES = 1 << 20;
 
     /** A member that still lacks a slot after this many responses cannot use them, and must ask another member. */
-    private static final int SAME_ANSWERS_MAX = 16;
+    private static final int SAME_RESPONSES_MAX = 16;
 
     private final int member;
     private final LinkState link;
@@ -22,9 +22,9 @@ final class FollowerFlow {
     private final long electionNanos;
     private Ballot ballot = Ballot.ZERO; // The ballot of the last proposal.
 
-    private long answerBytes; // The payload of the response to the member's last catch-up request.
-    private long answeredSlot; // The first slot of that response, and how many responses in a row began with it.
-    private int sameAnswers;
+    private long responseBytes; // The payload of the response to the member's last catch-up request.
+    private long responseSlot; // The first slot of that response, and how many responses in a row began with it.
+    private int sameResponses;
     private boolean fetchesMuch; // Whether the member's last request followed a large response.
     private long requestedNanos;
     private boolean lacksRoom; // Whether the member's log was too far behind to store proposals, at the last sample.
@@ -55,27 +55,27 @@ final class FollowerFlow {
         return values;
     }
 
-    boolean hasAnswered() {
-        return answerBytes > 0;
+    boolean hasResponded() {
+        return responseBytes > 0;
     }
 
     /** {@return whether the member should be told to keep waiting for this node's response} */
     boolean isWorthWaiting() {
-        return sameAnswers < SAME_ANSWERS_MAX;
+        return sameResponses < SAME_RESPONSES_MAX;
     }
 
-    void onAnswer(long fromSlot, int payloadBytes) {
-        if (!hasAnswered()) {
-            sameAnswers = fromSlot == answeredSlot ? Math.min(SAME_ANSWERS_MAX, sameAnswers + 1) : 1;
-            answeredSlot = fromSlot;
+    void onResponse(long fromSlot, int payloadBytes) {
+        if (!hasResponded()) {
+            sameResponses = fromSlot == responseSlot ? Math.min(SAME_RESPONSES_MAX, sameResponses + 1) : 1;
+            responseSlot = fromSlot;
         }
-        answerBytes += payloadBytes;
+        responseBytes += payloadBytes;
     }
 
     /** Records a catch-up request that this node will serve. */
     void onRequest(long nowNanos) {
-        fetchesMuch = answerBytes >= LARGE_ANSWER_BYTES;
-        answerBytes = 0;
+        fetchesMuch = responseBytes >= LARGE_RESPONSE_BYTES;
+        responseBytes = 0;
         requestedNanos = nowNanos;
     }
 

@@ -51,8 +51,8 @@ public final class Handshake {
     public Handshake(NodeIdentity identity) {
         this(
                 identity,
-                Register.founded(Configuration.majority(identity.founding().members().stream()
-                        .mapToInt(BootstrapConfig.Founder::node)
+                Register.founded(Configuration.majority(identity.bootstrapConfig().members().stream()
+                        .mapToInt(BootstrapConfig.InitialMember::node)
                         .toArray())),
                 () -> InstanceId.UNKNOWN);
     }
@@ -96,7 +96,7 @@ public final class Handshake {
      * connecting first.
      */
     private KnownStorage known(int node, long storageId) {
-        boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
+        boolean pinned = identity.isInitialMember(node) && members.storage(node) == 0;
         return storages.compute(
                 node,
                 (id, known) -> known != null && (pinned || known.storageId() == storageId)
@@ -208,12 +208,12 @@ public final class Handshake {
         if (known == null
                 || known.storageId() == member.storageId()
                 || member.version() != Hello.PROTOCOL_VERSION
-                || member.foundingRecord().equals(identity.foundingBytes())) {
+                || member.bootstrapRecord().equals(identity.bootstrapRecord())) {
             return false;
         }
         try {
             return BootstrapCheck.raisesLimits(
-                    identity.founding(), BootstrapConfigCodec.decode(member.foundingRecord()));
+                    identity.bootstrapConfig(), BootstrapConfigCodec.decode(member.bootstrapRecord()));
         } catch (WireException e) {
             return false;
         }
@@ -256,7 +256,8 @@ public final class Handshake {
                     Cause.ANOTHER_STORAGE,
                     member);
         }
-        String problem = known.problem(member.bootCount(), member.lifeId(), member.position(), member.restartPoint());
+        String problem =
+                known.problem(member.bootCount(), member.incarnationId(), member.position(), member.restartPoint());
         if (problem != null) {
             return excluded(
                     remote,
@@ -418,7 +419,7 @@ public final class Handshake {
             return versionProblem(member.version());
         } else if (member.group() != identity.group()) {
             return groupProblem(member.group());
-        } else if (!member.foundingRecord().equals(identity.foundingBytes())
+        } else if (!member.bootstrapRecord().equals(identity.bootstrapRecord())
                 || member.cluster() != identity.cluster()) {
             return bootstrapMismatch(member);
         } else if (members.isOtherThan(member.firstChange())) {
@@ -482,17 +483,17 @@ public final class Handshake {
     private String bootstrapMismatch(Hello.Member member) {
         BootstrapConfig theirs;
         try {
-            theirs = BootstrapConfigCodec.decode(member.foundingRecord());
+            theirs = BootstrapConfigCodec.decode(member.bootstrapRecord());
         } catch (WireException e) {
             return "node " + member.from() + " belongs to cluster " + hex(member.cluster()) + ", node "
                     + identity.node() + " to cluster " + hex(identity.cluster()) + " (" + e.getMessage() + ")";
         }
-        boolean sameMeaning = BootstrapCheck.meanTheSame(theirs, identity.founding());
+        boolean sameMeaning = BootstrapCheck.meanTheSame(theirs, identity.bootstrapConfig());
         return "node " + member.from() + " belongs to another cluster, or was bootstrapped differently: "
                 + BootstrapCheck.differences(
                         theirs,
                         (member.from() == identity.node() ? "at the other node " : "at node ") + member.from(),
-                        identity.founding(),
+                        identity.bootstrapConfig(),
                         "at node " + identity.node())
                 + (sameMeaning
                         ? ". The two are equivalent, but an earlier version compares them as text: start"

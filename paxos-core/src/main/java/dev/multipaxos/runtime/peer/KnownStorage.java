@@ -25,7 +25,7 @@ final class KnownStorage {
     // The following fields are guarded by this.
     private boolean durable; // Whether the peer's storage id is recorded on this node's disk.
     private long bootCount; // The boot count of the peer's latest run that this node has observed.
-    private long lifeId; // The id of that run, or 0 if unknown.
+    private long incarnationId; // The id of that run, or 0 if unknown.
     // The random id of that run's RestartPoint; 0 if unknown.
     private long restartToken;
     private FeatureLevels levels = FeatureLevels.NONE; // The levels last announced in that run.
@@ -71,7 +71,7 @@ final class KnownStorage {
      * compared, because a run has several connections and a handshake on one connection may be older than messages that
      * were already received on another connection.
      *
-     * @param life the boot count
+     * @param itsBootCount the boot count
      * @param id a number unique to the run, or 0; two runs with equal boot counts and different ids reveal a copied
      *     storage
      * @param at the durable position
@@ -79,29 +79,29 @@ final class KnownStorage {
      *     another node; null if the peer runs an earlier version
      * @return null if the state is plausible, otherwise the observation that contradicts it
      */
-    synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {
-        if (life < bootCount) {
-            return "its boot count " + bootCount + ", but its boot count is now " + life;
+    synchronized @Nullable String problem(long itsBootCount, long id, long at, @Nullable RestartPoint point) {
+        if (itsBootCount < bootCount) {
+            return "its boot count " + bootCount + ", but its boot count is now " + itsBootCount;
         }
-        if (life == bootCount && lifeId != 0 && id != 0 && id != lifeId) {
-            return "a different run with boot count " + life;
+        if (itsBootCount == bootCount && incarnationId != 0 && id != 0 && id != incarnationId) {
+            return "a different run with boot count " + itsBootCount;
         }
-        long least = life == bootCount ? positionBefore : position;
+        long least = itsBootCount == bootCount ? positionBefore : position;
         if (at < least) {
             return "position " + least + " of its journal, which now ends at " + at;
         }
-        if (life > bootCount) {
+        if (itsBootCount > bootCount) {
             String problem = point == null ? null : problem(point);
             if (problem != null) {
                 return problem;
             }
             restartToken = point == null ? 0 : point.token();
-            bootCount = life;
+            bootCount = itsBootCount;
             positionBefore = position;
-            lifeId = id;
+            incarnationId = id;
         }
-        if (lifeId == 0) {
-            lifeId = id;
+        if (incarnationId == 0) {
+            incarnationId = id;
         }
         position = Math.max(position, at);
         return null;
@@ -129,8 +129,8 @@ final class KnownStorage {
     }
 
     /** Records the levels and instance id announced in a run that passed {@link #problem}. */
-    synchronized void canRead(long life, FeatureLevels announced, long itsInstanceId) {
-        if (life == bootCount) { // Otherwise the peer has restarted since.
+    synchronized void canRead(long itsBootCount, FeatureLevels announced, long itsInstanceId) {
+        if (itsBootCount == bootCount) { // Otherwise the peer has restarted since.
             levels = announced;
             hasAnnounced = true;
             instanceId = itsInstanceId;

@@ -25,16 +25,16 @@ final class LinkState {
         private long probedNanos; // When the last probe was sent.
         private boolean isWanted; // Whether a question awaits a probe that is sent at wantedNanos or later.
         private long wantedNanos;
-        private long answeredUpToNanos; // When the last answered probe was sent.
+        private long acknowledgedUpToNanos; // When the last answered probe was sent.
 
         Lane(long nowNanos) {
             probedNanos = nowNanos;
-            answeredUpToNanos = nowNanos;
+            acknowledgedUpToNanos = nowNanos;
         }
 
         /** Returns whether a probe of the given time or later was answered, and otherwise asks for one. */
-        boolean isAnsweredSince(long dueNanos) {
-            if (answeredUpToNanos - dueNanos >= 0) {
+        boolean isAcknowledgedSince(long dueNanos) {
+            if (acknowledgedUpToNanos - dueNanos >= 0) {
                 return true;
             }
             wantedNanos = isWanted && wantedNanos - dueNanos < 0 ? wantedNanos : dueNanos;
@@ -56,7 +56,7 @@ final class LinkState {
     private Consumer<Probe> prober = probe -> {};
 
     private volatile boolean isConnected;
-    private boolean answersProbes;
+    private boolean respondsToProbes;
     private int interruptions;
     private long interruptedNanos;
     private long longPauseNanos; // The interval between long probes. It doubles while they find no loss.
@@ -82,7 +82,7 @@ final class LinkState {
 
     /** {@return whether a proposal of this size must pass the {@link #window}} */
     boolean isWindowed(int payloadBytes) {
-        return isConnected && answersProbes && payloadBytes <= SHORT_PAYLOAD_BYTES_MAX;
+        return isConnected && respondsToProbes && payloadBytes <= SHORT_PAYLOAD_BYTES_MAX;
     }
 
     /** Sends a probe if the window needs an acknowledgement. Called after each frame that has passed the window. */
@@ -98,7 +98,7 @@ final class LinkState {
 
     /** {@return whether the round trip is unknown, and a probe is about to measure it} */
     boolean awaitsFirstSample() {
-        return answersProbes && roundTrip.smoothedNanos() == 0;
+        return respondsToProbes && roundTrip.smoothedNanos() == 0;
     }
 
     /** {@return how often frames were lost with their connection} */
@@ -111,7 +111,7 @@ final class LinkState {
         prober = sendProbe;
         window.clear();
         isConnected = true;
-        answersProbes = understandsProbes;
+        respondsToProbes = understandsProbes;
         shortFrames.probedNanos = nowNanos - electionNanos;
         onInterrupted(nowNanos);
     }
@@ -135,13 +135,13 @@ final class LinkState {
     boolean isSettled(long sentNanos, int payloadBytes, long nowNanos) {
         if (interruptedNanos - sentNanos > 0) {
             return true;
-        } else if (!answersProbes) {
+        } else if (!respondsToProbes) {
             return nowNanos - sentNanos >= electionNanos;
         }
         long dueNanos = sentNanos + heartbeatNanos / 4 + WRITES_PER_RESPONSE * peerWriteNanos;
         boolean isLong = payloadBytes > SHORT_PAYLOAD_BYTES_MAX;
-        boolean shortOnesSettled = shortFrames.isAnsweredSince(dueNanos);
-        return (!isLong || longFrames.isAnsweredSince(dueNanos)) && shortOnesSettled;
+        boolean shortOnesSettled = shortFrames.isAcknowledgedSince(dueNanos);
+        return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;
     }
 
     /** Returns whether the frames up to the given time have left the link, and so have the long probes after them. */
@@ -150,7 +150,7 @@ final class LinkState {
             longPauseNanos = heartbeatNanos;
         }
         return isSettled(sinceNanos, Integer.MAX_VALUE, nowNanos)
-                && longFrames.answeredUpToNanos == longFrames.probedNanos
+                && longFrames.acknowledgedUpToNanos == longFrames.probedNanos
                 && window.isEmpty();
     }
 
@@ -162,7 +162,7 @@ final class LinkState {
     /** {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate. */
     @Nullable
     Probe nextProbe(long nowNanos) {
-        if (!isConnected || !answersProbes) {
+        if (!isConnected || !respondsToProbes) {
             return null;
         }
         long timeoutNanos = roundTrip.timeoutNanos();
@@ -193,10 +193,10 @@ final class LinkState {
     void onResponse(Probe response, long nowNanos) {
         Lane lane = response.isLong() ? longFrames : shortFrames;
         long sentNanos = response.sentNanos();
-        if (sentNanos - lane.answeredUpToNanos <= 0 || sentNanos - lane.probedNanos > 0) {
+        if (sentNanos - lane.acknowledgedUpToNanos <= 0 || sentNanos - lane.probedNanos > 0) {
             return; // The response is late, or it belongs to an earlier run of this process.
         }
-        lane.answeredUpToNanos = sentNanos;
+        lane.acknowledgedUpToNanos = sentNanos;
         lane.isWanted &= !lane.isDue(sentNanos);
         long limitNanos = ELECTIONS_MAX * electionNanos;
         peerWriteNanos = Math.max(Math.min(response.writeNanos(), limitNanos), peerWriteNanos - peerWriteNanos / 4);

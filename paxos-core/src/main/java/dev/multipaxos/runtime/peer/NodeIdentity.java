@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node the node's id
  * @param cluster the cluster id, derived from the founding record
- * @param founding the bootstrap configuration
- * @param foundingBytes the encoded bootstrap configuration
+ * @param bootstrapConfig the bootstrap configuration
+ * @param bootstrapRecord the encoded bootstrap configuration
  * @param storageId the id of the node's storage
  * @param bootCount how many times the storage was opened
- * @param lifeId a number unique to this run
+ * @param incarnationId a number unique to this run
  * @param levels the feature levels that the node supports
  * @param contact the node's address and attributes; the address is empty if the address in the founding record applies
  * @param restartPoint lets peers detect a stale copy of the storage; null if peers must rely on the boot count alone
@@ -27,25 +27,30 @@ import org.jspecify.annotations.Nullable;
 public record NodeIdentity(
         int node,
         long cluster,
-        BootstrapConfig founding,
-        Bytes foundingBytes,
+        BootstrapConfig bootstrapConfig,
+        Bytes bootstrapRecord,
         long storageId,
         long bootCount,
-        long lifeId,
+        long incarnationId,
         FeatureLevels levels,
         Contact contact,
         @Nullable RestartPoint restartPoint) {
 
     public static NodeIdentity of(
-            int node, BootstrapConfig founding, Bytes foundingBytes, long storageId, long bootCount, long lifeId) {
+            int node,
+            BootstrapConfig bootstrapConfig,
+            Bytes bootstrapRecord,
+            long storageId,
+            long bootCount,
+            long incarnationId) {
         return new NodeIdentity(
                 node,
-                BootstrapConfigCodec.clusterId(foundingBytes),
-                founding,
-                foundingBytes,
+                BootstrapConfigCodec.clusterId(bootstrapRecord),
+                bootstrapConfig,
+                bootstrapRecord,
                 storageId,
                 bootCount,
-                lifeId,
+                incarnationId,
                 new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0),
                 new Contact(node, "", bootCount),
                 null);
@@ -53,25 +58,52 @@ public record NodeIdentity(
 
     /** {@return a copy with the given address and attributes} */
     public NodeIdentity at(String where, int priority, Contact.Kind kind, String zone) {
-        Contact told = new Contact(node, where, bootCount, priority, kind, zone);
+        Contact updated = new Contact(node, where, bootCount, priority, kind, zone);
         return new NodeIdentity(
-                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, told, restartPoint);
+                node,
+                cluster,
+                bootstrapConfig,
+                bootstrapRecord,
+                storageId,
+                bootCount,
+                incarnationId,
+                levels,
+                updated,
+                restartPoint);
     }
 
     /** {@return a copy with the given feature levels} */
     public NodeIdentity reading(FeatureLevels more) {
         return new NodeIdentity(
-                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, more, contact, restartPoint);
+                node,
+                cluster,
+                bootstrapConfig,
+                bootstrapRecord,
+                storageId,
+                bootCount,
+                incarnationId,
+                more,
+                contact,
+                restartPoint);
     }
 
     /** {@return a copy with the given restart point} */
     public NodeIdentity restartedAt(RestartPoint point) {
         return new NodeIdentity(
-                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, contact, point);
+                node,
+                cluster,
+                bootstrapConfig,
+                bootstrapRecord,
+                storageId,
+                bootCount,
+                incarnationId,
+                levels,
+                contact,
+                point);
     }
 
     public int group() {
-        return founding.group();
+        return bootstrapConfig.group();
     }
 
     /**
@@ -83,8 +115,8 @@ public record NodeIdentity(
     }
 
     /** {@return whether a node is an initial member} */
-    public boolean isFounder(int id) {
-        return founding.members().stream().anyMatch(member -> member.node() == id);
+    public boolean isInitialMember(int id) {
+        return bootstrapConfig.members().stream().anyMatch(member -> member.node() == id);
     }
 
     /** {@return how the operator replaces a member of this group} */
@@ -106,8 +138,8 @@ public record NodeIdentity(
                 storageId,
                 bootCount,
                 position,
-                foundingBytes,
-                lifeId,
+                bootstrapRecord,
+                incarnationId,
                 levels,
                 contact.address(),
                 contact.priority(),
@@ -120,11 +152,11 @@ public record NodeIdentity(
 
     /** {@return the maximum command size when all members support the given levels} */
     public int valueBytes(FeatureLevels common) {
-        return Math.max(founding.valueBytesMax(), common.valueBytes());
+        return Math.max(bootstrapConfig.valueBytesMax(), common.valueBytes());
     }
 
     /** {@return the maximum frame size when all members support the given levels} */
     public int frameBytes(FeatureLevels common) {
-        return Math.max(founding.frameBytesMax(), common.frameBytes());
+        return Math.max(bootstrapConfig.frameBytesMax(), common.frameBytes());
     }
 }

@@ -101,19 +101,19 @@ final class SendWindow {
     }
 
     void onResponse(long probedNanos, long nowNanos) {
-        Mark answered = null;
+        Mark acknowledged = null;
         while (!marks.isEmpty() && marks.getFirst().probedNanos() - probedNanos <= 0) {
-            answered = marks.remove();
+            acknowledged = marks.remove();
         }
-        if (answered == null) {
+        if (acknowledged == null) {
             return;
         }
-        acknowledgedUpTo = answered.sentUpTo();
+        acknowledgedUpTo = acknowledged.sentUpTo();
         long tripNanos = Math.max(1, nowNanos - probedNanos);
         boolean wasNearlyIdle = windowBytes == WINDOW_BYTES_MIN;
         idleTripNanos = wasNearlyIdle ? tripNanos : Math.min(idleTripNanos, tripNanos);
-        double fitting = (double) answered.inFlightBytes() * (2 * idleTripNanos + queueNanos) / tripNanos;
-        double grown = Math.max(windowBytes, 2 * answered.inFlightBytes());
+        double fitting = (double) acknowledged.inFlightBytes() * (2 * idleTripNanos + queueNanos) / tripNanos;
+        double grown = Math.max(windowBytes, 2 * acknowledged.inFlightBytes());
         windowBytes = (long) Math.max(WINDOW_BYTES_MIN, Math.min(WINDOW_BYTES_MAX, Math.min(fitting, grown)));
     }
 

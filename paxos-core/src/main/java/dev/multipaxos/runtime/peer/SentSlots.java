@@ -78,7 +78,7 @@ final class SentSlots {
     }
 
     /** Asks for the probe as soon as the batch has left the window, because the next question may come much later. */
-    void sweep(long nowNanos) {
+    void requestProbe(long nowNanos) {
         if (windowPosition != 0 && !batch.isEmpty()) {
             boolean unused = isBatchSettled(nowNanos);
         }

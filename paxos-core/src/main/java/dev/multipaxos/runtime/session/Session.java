@@ -36,11 +36,11 @@ final class Session {
 
     long floor = 1;
 
-    /** The total size of the results, counting an additional {@link Sessions#ANSWER_OVERHEAD_BYTES} for each result. */
+    /** The total size of the results, counting an additional {@link Sessions#RESULT_OVERHEAD_BYTES} for each result. */
     long bytes;
 
     @Nullable
-    Bytes[] answers = new @Nullable Bytes[CAPACITY_MIN];
+    Bytes[] results = new @Nullable Bytes[CAPACITY_MIN];
 
     Session(long id, long nowMillis) {
         this.id = id;
@@ -51,7 +51,7 @@ final class Session {
         entries.session(id, lastUseMillis, floor, place);
     }
 
-    void noteAnswersGone(long below, SessionEntries entries) {
+    void noteResultsGone(long below, SessionEntries entries) {
         noteGone(placesBelow(below), entries);
     }
 
@@ -59,13 +59,13 @@ final class Session {
     private int placesBelow(long acknowledged) {
         return (int)
                 // compared as long, because the acknowledged number may be far below the floor
-                Math.max(0, Math.min(acknowledged - floor, answers.length));
+                Math.max(0, Math.min(acknowledged - floor, results.length));
     }
 
     private void noteGone(int places, SessionEntries entries) {
         for (int place = 0; place < places; place++) {
-            if (answers[index(floor + place)] != null) {
-                entries.answerGone(id, floor + place);
+            if (results[index(floor + place)] != null) {
+                entries.removeResult(id, floor + place);
             }
         }
     }
@@ -73,60 +73,60 @@ final class Session {
     /** Records the removal of the session and all its results. */
     void noteGone(SessionEntries entries) {
         entries.sessionGone(id);
-        noteGone(answers.length, entries);
+        noteGone(results.length, entries);
     }
 
     /** Discards the acknowledged results. If no result remains, the array shrinks to its minimum size. */
     void raiseFloor(long acknowledgedBelow) {
         for (int place = 0; place < placesBelow(acknowledgedBelow); place++) {
             long sequence = floor + place;
-            Bytes answer = answers[index(sequence)];
-            if (answer != null) {
-                bytes -= answer.length() + Sessions.ANSWER_OVERHEAD_BYTES;
-                answers[index(sequence)] = null;
+            Bytes result = results[index(sequence)];
+            if (result != null) {
+                bytes -= result.length() + Sessions.RESULT_OVERHEAD_BYTES;
+                results[index(sequence)] = null;
             }
         }
         floor = Math.max(floor, acknowledgedBelow);
-        if (bytes == 0 && answers.length > CAPACITY_MIN) {
-            answers = new @Nullable Bytes[CAPACITY_MIN];
+        if (bytes == 0 && results.length > CAPACITY_MIN) {
+            results = new @Nullable Bytes[CAPACITY_MIN];
         }
     }
 
     @Nullable
-    Bytes answer(long sequence) {
-        return sequence - floor < answers.length ? answers[index(sequence)] : null;
+    Bytes result(long sequence) {
+        return sequence - floor < results.length ? results[index(sequence)] : null;
     }
 
-    void put(long sequence, Bytes answer) {
-        if (sequence - floor >= answers.length) {
+    void put(long sequence, Bytes result) {
+        if (sequence - floor >= results.length) {
             grow(sequence - floor + 1);
         }
-        answers[index(sequence)] = own(answer);
-        bytes += answer.length() + Sessions.ANSWER_OVERHEAD_BYTES;
+        results[index(sequence)] = own(result);
+        bytes += result.length() + Sessions.RESULT_OVERHEAD_BYTES;
     }
 
     /**
      * Copies a result if it is a slice of a larger array, such as the array that holds the command. Otherwise a few
      * bytes would keep the whole array in memory.
      */
-    private static Bytes own(Bytes answer) {
-        return answer.length() == answer.array().length ? answer : Bytes.wrap(answer.toArray());
+    private static Bytes own(Bytes result) {
+        return result.length() == result.array().length ? result : Bytes.wrap(result.toArray());
     }
 
     private void grow(long needed) {
-        int capacity = answers.length;
+        int capacity = results.length;
         while (capacity < needed) {
             capacity *= 2;
         }
         @Nullable Bytes[] grown = new @Nullable Bytes[capacity];
-        for (int place = 0; place < answers.length; place++) {
+        for (int place = 0; place < results.length; place++) {
             long sequence = floor + place;
-            grown[(int) (sequence & (capacity - 1))] = answers[index(sequence)];
+            grown[(int) (sequence & (capacity - 1))] = results[index(sequence)];
         }
-        answers = grown;
+        results = grown;
     }
 
     private int index(long sequence) {
-        return (int) (sequence & (answers.length - 1));
+        return (int) (sequence & (results.length - 1));
     }
 }

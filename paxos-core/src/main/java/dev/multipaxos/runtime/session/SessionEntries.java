@@ -33,7 +33,7 @@ final class SessionEntries {
 
     static final byte TIME = 't';
     static final byte SESSION = 's';
-    static final byte ANSWER = 'a';
+    static final byte RESULT = 'a';
 
     private final Map<Bytes, @Nullable Bytes> changed = new LinkedHashMap<>();
 
@@ -49,12 +49,12 @@ final class SessionEntries {
         changed.put(sessionKey(id), null);
     }
 
-    void answer(long session, long sequence, Bytes answer) {
-        changed.put(answerKey(session, sequence), answer);
+    void putResult(long session, long sequence, Bytes result) {
+        changed.put(resultKey(session, sequence), result);
     }
 
-    void answerGone(long session, long sequence) {
-        changed.put(answerKey(session, sequence), null);
+    void removeResult(long session, long sequence) {
+        changed.put(resultKey(session, sequence), null);
     }
 
     /** {@return the entries changed since the last call, one per key} */
@@ -69,7 +69,7 @@ final class SessionEntries {
     record Table(long logTimeMillis, List<Stored> byLastUse) {}
 
     /** A session read from a store, with its results by sequence. */
-    record Stored(long id, long lastUseMillis, long floor, long place, Map<Long, Bytes> answers) {}
+    record Stored(long id, long lastUseMillis, long floor, long place, Map<Long, Bytes> results) {}
 
     /**
      * Rebuilds a session table.
@@ -80,7 +80,7 @@ final class SessionEntries {
     static Table read(List<Entry> entries) throws WireException {
         long logTimeMillis = 0;
         Map<Long, Stored> byId = new HashMap<>();
-        Map<Long, Map<Long, Bytes>> answers = new HashMap<>();
+        Map<Long, Map<Long, Bytes>> results = new HashMap<>();
         for (Entry entry : entries) {
             ByteBuffer key = entry.key().toByteBuffer();
             Bytes value = entry.value();
@@ -90,15 +90,15 @@ final class SessionEntries {
             } else if (value != null && kind == SESSION && key.remaining() == 8 && value.length() == 24) {
                 ByteBuffer numbers = value.toByteBuffer();
                 long id = key.getLong();
-                Map<Long, Bytes> own = answers.computeIfAbsent(id, none -> new TreeMap<>());
+                Map<Long, Bytes> own = results.computeIfAbsent(id, none -> new TreeMap<>());
                 byId.put(id, new Stored(id, numbers.getLong(), numbers.getLong(), numbers.getLong(), own));
-            } else if (value != null && kind == ANSWER && key.remaining() == 16) {
-                answers.computeIfAbsent(key.getLong(), none -> new TreeMap<>()).put(key.getLong(), value);
+            } else if (value != null && kind == RESULT && key.remaining() == 16) {
+                results.computeIfAbsent(key.getLong(), none -> new TreeMap<>()).put(key.getLong(), value);
             } else {
                 throw new WireException("the state machine's store holds an invalid entry: " + entry, null);
             }
         }
-        if (byId.size() != answers.size()) {
+        if (byId.size() != results.size()) {
             throw new WireException(
                     "the state machine's store holds results of sessions that it does not contain", null);
         }
@@ -111,9 +111,9 @@ final class SessionEntries {
         return Bytes.wrap(ByteBuffer.allocate(9).put(SESSION).putLong(id).array());
     }
 
-    private static Bytes answerKey(long session, long sequence) {
+    private static Bytes resultKey(long session, long sequence) {
         return Bytes.wrap(ByteBuffer.allocate(17)
-                .put(ANSWER)
+                .put(RESULT)
                 .putLong(session)
                 .putLong(sequence)
                 .array());

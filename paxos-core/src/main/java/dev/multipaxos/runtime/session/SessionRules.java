@@ -11,10 +11,10 @@ import dev.multipaxos.Timing;
  * @param window the limit on the distance, in sequence numbers, between a session's oldest pending command and its
  *     newest command; a power of two
  * @param sessionsMax the maximum number of sessions in a cluster
- * @param answerBytesMax the maximum total size of the cached results of all sessions, counting {@link
- *     Sessions#ANSWER_OVERHEAD_BYTES} for each result
+ * @param resultBytesMax the maximum total size of the cached results of all sessions, counting {@link
+ *     Sessions#RESULT_OVERHEAD_BYTES} for each result
  */
-public record SessionRules(long timeoutMillis, int window, int sessionsMax, long answerBytesMax) {
+public record SessionRules(long timeoutMillis, int window, int sessionsMax, long resultBytesMax) {
 
     /** The parameters that every cluster uses. */
     public static final SessionRules STANDARD = new SessionRules(
@@ -29,10 +29,10 @@ public record SessionRules(long timeoutMillis, int window, int sessionsMax, long
      * @throws IllegalArgumentException if a parameter is out of range
      */
     public SessionRules {
-        if (timeoutMillis < 1 || sessionsMax < 1 || answerBytesMax < 0 || Integer.bitCount(window) != 1) {
+        if (timeoutMillis < 1 || sessionsMax < 1 || resultBytesMax < 0 || Integer.bitCount(window) != 1) {
             throw new IllegalArgumentException(
                     "invalid session table: a timeout of " + timeoutMillis + " ms, a window of " + window + ", at most "
-                            + sessionsMax + " sessions and " + answerBytesMax + " bytes of results");
+                            + sessionsMax + " sessions and " + resultBytesMax + " bytes of results");
         }
     }
 }

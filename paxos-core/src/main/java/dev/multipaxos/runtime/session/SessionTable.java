@@ -22,26 +22,26 @@ public record SessionTable(long logTimeMillis, List<Entry> sessions) {
         private final long id;
         private final long lastUseMillis;
         private final long floor;
-        private final @Nullable Bytes[] answers;
+        private final @Nullable Bytes[] results;
 
-        Entry(long id, long lastUseMillis, long floor, @Nullable Bytes[] answers) {
+        Entry(long id, long lastUseMillis, long floor, @Nullable Bytes[] results) {
             this.id = id;
             this.lastUseMillis = lastUseMillis;
             this.floor = floor;
-            this.answers = answers;
+            this.results = results;
         }
 
         private void writeTo(OutputStream out) throws IOException {
             int count = 0;
-            for (Bytes answer : answers) {
-                count += answer == null ? 0 : 1;
+            for (Bytes result : results) {
+                count += result == null ? 0 : 1;
             }
             write(new SnapshotPart.Session(id, lastUseMillis, floor, count), out);
-            for (int place = 0; place < answers.length; place++) {
+            for (int place = 0; place < results.length; place++) {
                 long sequence = floor + place;
-                Bytes answer = answers[(int) (sequence & (answers.length - 1))];
-                if (answer != null) {
-                    write(new SnapshotPart.Answer(sequence, answer), out);
+                Bytes result = results[(int) (sequence & (results.length - 1))];
+                if (result != null) {
+                    write(new SnapshotPart.CachedResult(sequence, result), out);
                 }
             }
         }

@@ -29,7 +29,7 @@ public final class Sessions {
 
     /** The decision on how to handle a command. */
     public enum Verdict {
-        /** The caller must execute the command and record its result with {@link #answer}. */
+        /** The caller must execute the command and record its result with {@link #putResult}. */
         EXECUTE,
         /** The command was executed before, and {@link #remembered} returns its result. */
         REPEATED,
@@ -48,7 +48,7 @@ public final class Sessions {
      * The number of bytes that is added to the size of each result, so that empty results also count toward the limit.
      * This value affects the replicated state.
      */
-    static final int ANSWER_OVERHEAD_BYTES = 64;
+    static final int RESULT_OVERHEAD_BYTES = 64;
 
     /**
      * The number of low bits in a session id that distinguish the sessions that were opened in the same slot. No batch
@@ -81,12 +81,12 @@ public final class Sessions {
     private final long timeoutMillis;
     private final int window;
     private final int sessionsMax;
-    private final long answerBytesMax;
+    private final long resultBytesMax;
     private final SessionsByUse byLastUse = new SessionsByUse();
     private long logTimeMillis;
     private long slot;
     private int openedInSlot;
-    private long answerBytes; // the total of all sessions
+    private long resultBytes; // the total of all sessions
     private int suspects; // the number of sessions that a leader has renewed after more than one outage
     private @Nullable SessionEntries changes; // null if changes are not tracked
     // sessions changed since the changes were last taken
@@ -98,7 +98,7 @@ public final class Sessions {
         this.timeoutMillis = rules.timeoutMillis();
         this.window = rules.window();
         this.sessionsMax = rules.sessionsMax();
-        this.answerBytesMax = rules.answerBytesMax();
+        this.resultBytesMax = rules.resultBytesMax();
     }
 
     /**
@@ -242,7 +242,7 @@ public final class Sessions {
         byLastUse.remove(session);
         ended.add(session.id);
         forgetGraces(session);
-        answerBytes -= session.bytes;
+        resultBytes -= session.bytes;
         if (changes != null) {
             changed.remove(session.id);
             session.noteGone(changes);
@@ -262,16 +262,16 @@ public final class Sessions {
         if (sequence - session.floor >= window) {
             return Verdict.OUTSIDE_WINDOW;
         }
-        return session.answer(sequence) == null ? Verdict.EXECUTE : Verdict.REPEATED;
+        return session.result(sequence) == null ? Verdict.EXECUTE : Verdict.REPEATED;
     }
 
     private void raiseFloor(Session session, long acknowledgedBelow) {
         if (changes != null) {
-            session.noteAnswersGone(acknowledgedBelow, changes);
+            session.noteResultsGone(acknowledgedBelow, changes);
         }
         long before = session.bytes;
         session.raiseFloor(acknowledgedBelow);
-        answerBytes += session.bytes - before;
+        resultBytes += session.bytes - before;
     }
 
     /** Discards the results that a keep-alive acknowledges. Only from {@link FeatureLevels#SESSIONS} on. */
@@ -285,7 +285,7 @@ public final class Sessions {
     /** Records that a command will never be executed, unless it has been executed or the table is full. */
     public void skip(long id, long sequence, long acknowledgedBelow) {
         if (judge(id, sequence, acknowledgedBelow) == Verdict.EXECUTE && freeBytes() > 0) {
-            answer(id, sequence, SKIPPED);
+            putResult(id, sequence, SKIPPED);
         }
     }
 
@@ -306,12 +306,12 @@ public final class Sessions {
         }
         // A result behind a gap cannot be acknowledged, so such results must never fill the table.
         return session.bytes <= freeBytes / SHARE_DIVISOR
-                && (answerBytes < freeBytes || !awaitsPredecessor(id, sequence));
+                && (resultBytes < freeBytes || !awaitsPredecessor(id, sequence));
     }
 
     /** The last quarter of the table is left for the result that fills it, whose size is not known in advance. */
     private long freeBytes() {
-        return answerBytesMax / 4 * 3 - answerBytes;
+        return resultBytesMax / 4 * 3 - resultBytes;
     }
 
     private void evictSilent() {
@@ -332,16 +332,16 @@ public final class Sessions {
     public boolean awaitsPredecessor(long id, long sequence) {
         Session judged = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");
         long first = sequence; // of the skipped commands before this one
-        while (first > judged.floor && Objects.equals(judged.answer(first - 1), SKIPPED)) {
+        while (first > judged.floor && Objects.equals(judged.result(first - 1), SKIPPED)) {
             first--;
         }
-        return first > judged.floor && judged.answer(first - 1) == null;
+        return first > judged.floor && judged.result(first - 1) == null;
     }
 
     /** {@return the stored result of a command that was just found to be a duplicate} */
     public Bytes remembered(long id, long sequence) {
         Session session = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");
-        return Objects.requireNonNull(session.answer(sequence), "the result no longer exists");
+        return Objects.requireNonNull(session.result(sequence), "the result no longer exists");
     }
 
     /**
@@ -349,18 +349,18 @@ public final class Sessions {
      * bytes is evicted. A client that does not acknowledge its results thus causes the eviction of its own session, and
      * not of another client's session.
      */
-    public void answer(long session, long sequence, Bytes answer) {
+    public void putResult(long session, long sequence, Bytes result) {
         Session found = use(session);
         if (found == null) {
             throw new IllegalStateException("session " + session + " ended while one of its commands ran");
         }
         long before = found.bytes;
-        found.put(sequence, answer);
-        answerBytes += found.bytes - before;
+        found.put(sequence, result);
+        resultBytes += found.bytes - before;
         if (changes != null) {
-            changes.answer(session, sequence, answer);
+            changes.putResult(session, sequence, result);
         }
-        while (answerBytes > answerBytesMax) {
+        while (resultBytes > resultBytesMax) {
             remove(largest());
         }
     }
@@ -382,9 +382,9 @@ public final class Sessions {
         return taken;
     }
 
-    /** {@return the accounted size of all results, including {@link #ANSWER_OVERHEAD_BYTES} for each result} */
-    public long answerBytes() {
-        return answerBytes;
+    /** {@return the accounted size of all results, including {@link #RESULT_OVERHEAD_BYTES} for each result} */
+    public long resultBytes() {
+        return resultBytes;
     }
 
     /** {@return how many sessions are open} */
@@ -412,7 +412,7 @@ public final class Sessions {
         List<SessionTable.Entry> sessions = new ArrayList<>(byLastUse.size());
         byLastUse.stream()
                 .forEach(session -> sessions.add(new SessionTable.Entry(
-                        session.id, session.lastUseMillis, session.floor, session.answers.clone())));
+                        session.id, session.lastUseMillis, session.floor, session.results.clone())));
         return new SessionTable(logTimeMillis, sessions);
     }
 
@@ -445,27 +445,27 @@ public final class Sessions {
         byLastUse.clear();
         read.values().forEach(byLastUse::add);
         logTimeMillis = header.logTimeMillis();
-        countAnswers();
+        countResultBytes();
     }
 
-    private void countAnswers() {
-        answerBytes = byLastUse.stream().mapToLong(session -> session.bytes).sum();
+    private void countResultBytes() {
+        resultBytes = byLastUse.stream().mapToLong(session -> session.bytes).sum();
     }
 
     private Session restored(SnapshotPart.Session part, InputStream in) throws IOException {
         Session session = new Session(part.id(), part.lastUseMillis());
         session.floor = part.floor();
         long before = part.floor() - 1;
-        for (int i = 0; i < part.answers(); i++) {
-            SnapshotPart.Answer answer = SnapshotCodec.readAnswer(in);
-            if (answer.sequence() <= before || answer.sequence() - part.floor() >= window) {
+        for (int i = 0; i < part.results(); i++) {
+            SnapshotPart.CachedResult result = SnapshotCodec.readResult(in);
+            if (result.sequence() <= before || result.sequence() - part.floor() >= window) {
                 throw new WireException(
                         "session " + part.id() + " has a result out of order or outside its window: command "
-                                + answer.sequence() + ", previous " + before + ", window start " + part.floor(),
+                                + result.sequence() + ", previous " + before + ", window start " + part.floor(),
                         null);
             }
-            before = answer.sequence();
-            session.put(before, answer.answer());
+            before = result.sequence();
+            session.put(before, result.result());
         }
         return session;
     }
@@ -492,11 +492,11 @@ public final class Sessions {
         byLastUse.stream().forEach(session -> {
             session.place = ++lastPlace;
             changed.put(session.id, session);
-            for (int place = 0; place < session.answers.length; place++) {
+            for (int place = 0; place < session.results.length; place++) {
                 long sequence = session.floor + place;
-                Bytes answer = session.answer(sequence);
-                if (answer != null) {
-                    noted.answer(session.id, sequence, answer);
+                Bytes result = session.result(sequence);
+                if (result != null) {
+                    noted.putResult(session.id, sequence, result);
                 }
             }
         });
@@ -519,17 +519,17 @@ public final class Sessions {
             session.floor = stored.floor();
             session.place = stored.place();
             lastPlace = stored.place();
-            for (Map.Entry<Long, Bytes> answer : stored.answers().entrySet()) {
-                if (answer.getKey() < stored.floor() || answer.getKey() - stored.floor() >= window) {
+            for (Map.Entry<Long, Bytes> result : stored.results().entrySet()) {
+                if (result.getKey() < stored.floor() || result.getKey() - stored.floor() >= window) {
                     throw new WireException(
-                            "session " + stored.id() + " has a result outside its window: command " + answer.getKey()
+                            "session " + stored.id() + " has a result outside its window: command " + result.getKey()
                                     + ", window start " + stored.floor(),
                             null);
                 }
-                session.put(answer.getKey(), answer.getValue());
+                session.put(result.getKey(), result.getValue());
             }
             byLastUse.add(session);
         }
-        countAnswers();
+        countResultBytes();
     }
 }

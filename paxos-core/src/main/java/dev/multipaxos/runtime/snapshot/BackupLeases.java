@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.ArrayList;
@@ -28,13 +28,13 @@ public final class BackupLeases {
     private final Map<Long, Lease> leases = new HashMap<>(); // guarded by this
 
     /** Handles a request that renews or ends a lease. */
-    public Operated answer(Operate asked, long nowNanos) {
-        if (asked.task() == Task.END_LEASE) {
-            remove(asked.lease().id()).forEach(Runnable::run);
+    public AdminResponse handle(AdminRequest request, long nowNanos) {
+        if (request.task() == Task.END_LEASE) {
+            remove(request.lease().id()).forEach(Runnable::run);
         } else {
-            renew(asked.lease().id(), nowNanos);
+            renew(request.lease().id(), nowNanos);
         }
-        return new Operated(asked.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
+        return new AdminResponse(request.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
     }
 
     private synchronized List<Runnable> remove(long id) {

@@ -35,8 +35,8 @@ final class IncomingSnapshot {
     private int partBytes;
     private int ahead = 1;
     private boolean losesChunks; // Whether a loss was seen since the last chunk, so that the next retry needs no probe.
-    private long asked; // The byte offset up to which chunks were requested.
-    private long askedNanos;
+    private long requestedUpTo; // The byte offset up to which chunks were requested.
+    private long requestedNanos;
     private long progressNanos;
     private long retryNanos = RETRY_NANOS_MIN;
 
@@ -75,7 +75,7 @@ final class IncomingSnapshot {
         return new SnapshotTransfer(from, self, id.slot(), writer.position(), id.bytes());
     }
 
-    boolean isWhole() {
+    boolean isComplete() {
         return writer.position() == id.bytes();
     }
 
@@ -104,23 +104,23 @@ final class IncomingSnapshot {
     void resumeWith(int provider, long nowNanos) {
         from = provider;
         progressNanos = nowNanos;
-        askAgain(nowNanos);
+        retryRequests(nowNanos);
     }
 
     /** Requests further chunks, up to the limit on outstanding requests. */
-    void ask(long nowNanos) {
-        while (asked < wantedUpTo() && asked - writer.position() < (long) ahead * partBytes) {
-            int length = (int) Math.min(partBytes, wantedUpTo() - asked);
-            host.sendMessage(from, new ControlMessage.SnapshotRequest(name, asked, length));
-            asked += length;
-            askedNanos = nowNanos;
+    void requestChunks(long nowNanos) {
+        while (requestedUpTo < wantedUpTo() && requestedUpTo - writer.position() < (long) ahead * partBytes) {
+            int length = (int) Math.min(partBytes, wantedUpTo() - requestedUpTo);
+            host.sendMessage(from, new ControlMessage.SnapshotRequest(name, requestedUpTo, length));
+            requestedUpTo += length;
+            requestedNanos = nowNanos;
         }
     }
 
-    private void askAgain(long nowNanos) {
-        asked = writer.position();
+    private void retryRequests(long nowNanos) {
+        requestedUpTo = writer.position();
         ahead = 1;
-        ask(nowNanos);
+        requestChunks(nowNanos);
     }
 
     /**
@@ -131,11 +131,11 @@ final class IncomingSnapshot {
         if (checkpoint != null && checkpoint.hasLocalWork()) {
             checkpoint.readLocal();
             progressNanos = nowNanos;
-            if (nowNanos - askedNanos >= RETRY_NANOS_MIN) {
-                askedNanos = nowNanos;
+            if (nowNanos - requestedNanos >= RETRY_NANOS_MIN) {
+                requestedNanos = nowNanos;
                 keepAlive();
             }
-            askAgain(nowNanos);
+            retryRequests(nowNanos);
         } else if (nowNanos >= retryDueNanos()) {
             retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
             retry(nowNanos);
@@ -145,16 +145,16 @@ final class IncomingSnapshot {
     private void retry(long nowNanos) {
         if (losesChunks) {
             losesChunks = false;
-            askAgain(nowNanos);
+            retryRequests(nowNanos);
         } else {
-            askedNanos = nowNanos;
+            requestedNanos = nowNanos;
             host.sendMessage(from, new ControlMessage.SnapshotRequest(name, writer.position(), 1));
         }
     }
 
     /** {@return when the next retry by {@link #onTime} is due} */
     long retryDueNanos() {
-        return hasLocalWork() ? progressNanos : Math.max(askedNanos, progressNanos) + retryNanos;
+        return hasLocalWork() ? progressNanos : Math.max(requestedNanos, progressNanos) + retryNanos;
     }
 
     /**
@@ -178,18 +178,18 @@ final class IncomingSnapshot {
         retryNanos = RETRY_NANOS_MIN;
         losesChunks = bytes.length() == 1; // This is the response to a probe, or else the end of a file.
         if (losesChunks) {
-            asked = writer.position();
+            requestedUpTo = writer.position();
             ahead = 1;
         } else if (wanted != wantedUpTo() || writer.position() != part.offset() + bytes.length()) {
-            asked = writer.position(); // The checkpoint continues with another file.
+            requestedUpTo = writer.position(); // The checkpoint continues with another file.
         } else if (bytes.length() < partBytes && writer.position() < wanted) {
             // The sender uses smaller chunks than requested, so the outstanding requests would leave gaps.
             partBytes = bytes.length();
-            asked = writer.position();
+            requestedUpTo = writer.position();
         } else {
             ahead = Math.min(AHEAD_MAX, 2 * ahead);
         }
-        ask(nowNanos);
+        requestChunks(nowNanos);
         return true;
     }
 

@@ -103,7 +103,7 @@ public final class JournalTrim {
     }
 
     /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
-    void sweep() {
+    void trimIfDue() {
         if (due) {
             due = false;
             trim();

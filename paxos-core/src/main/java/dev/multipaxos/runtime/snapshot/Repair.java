@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.util.Backoff;
 
 /**
  * Decides when a snapshot must replace data that the disk has lost. Such a repair snapshot is taken even if no command
@@ -12,12 +12,12 @@ import dev.multipaxos.runtime.execution.Applier;
 final class Repair {
 
     /**
-     * The delay before a failed repair is retried, measured in calls of {@link #sweep}. The value corresponds to one
+     * The delay before a failed repair is retried, measured in calls of {@link #startIfDue}. The value corresponds to one
      * second. The delay doubles with each failure.
      */
-    private static final int PAUSE_SWEEPS = 50;
+    private static final int PAUSE_CHECKS = 50;
 
-    private static final int PAUSE_SWEEPS_MAX = 64 * PAUSE_SWEEPS; // About a minute.
+    private static final int PAUSE_CHECKS_MAX = 64 * PAUSE_CHECKS; // About a minute.
 
     private final Applier apply;
     private final JournalTrim trim;
@@ -72,7 +72,7 @@ final class Repair {
      * @param taking whether a snapshot is in progress, for any reason
      * @return whether a repair begins now, in which case the caller starts a snapshot
      */
-    boolean sweep(boolean taking) {
+    boolean startIfDue(boolean taking) {
         if (pause > 0) {
             pause--;
             return false;
@@ -110,7 +110,7 @@ final class Repair {
         repairedSlot = -1;
         if (running) {
             due = true;
-            pause = (int) Backoff.delay(PAUSE_SWEEPS, PAUSE_SWEEPS_MAX, failures);
+            pause = (int) Backoff.delay(PAUSE_CHECKS, PAUSE_CHECKS_MAX, failures);
             failures++;
         }
         running = false;

@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.snapshot;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.Comparator;
@@ -93,50 +93,50 @@ final class SnapshotExporter {
     }
 
     /** {@return the response to an operator's request for the newest snapshot's id, or for a chunk of a snapshot} */
-    Operated answer(Operate asked, long nowNanos) {
+    AdminResponse handle(AdminRequest request, long nowNanos) {
         try {
-            return asked.task() == Task.SNAPSHOT ? newest(asked, nowNanos) : part(asked, nowNanos);
+            return request.task() == Task.SNAPSHOT ? newest(request, nowNanos) : part(request, nowNanos);
         } catch (StorageException e) {
-            return new Operated(asked.id(), Status.QUERY_FAILED, String.valueOf(e.getMessage()));
+            return new AdminResponse(request.id(), Status.QUERY_FAILED, String.valueOf(e.getMessage()));
         }
     }
 
     /** Finds the newest snapshot, whether verified or not, and retains it until the timeout. */
-    private Operated newest(Operate asked, long nowNanos) throws StorageException {
-        SnapshotStore.Id onTrial = store.onTrial(group);
-        SnapshotStore.Id id = onTrial != null ? onTrial : store.latest(group);
-        if (id == null || id.slot() < asked.slot()) {
-            return new Operated(
-                    asked.id(),
+    private AdminResponse newest(AdminRequest request, long nowNanos) throws StorageException {
+        SnapshotStore.Id unverified = store.onTrial(group);
+        SnapshotStore.Id id = unverified != null ? unverified : store.latest(group);
+        if (id == null || id.slot() < request.slot()) {
+            return new AdminResponse(
+                    request.id(),
                     Status.QUERY_FAILED,
-                    "this node has no snapshot that reaches slot " + asked.slot()
+                    "this node has no snapshot that reaches slot " + request.slot()
                             + ": either no command has been executed yet, or `restore` has left a part of the last"
                             + " snapshot unread. Ask another member");
         }
         copy(id, nowNanos); // Respond even if OPEN_MAX is reached: the operator may want only a snapshot, not a copy.
-        return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
+        return new AdminResponse(request.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
     }
 
-    private Operated part(Operate asked, long nowNanos) throws StorageException {
-        SnapshotStore.Id id = new SnapshotStore.Id(group, asked.slot(), asked.bytes(), asked.checksum());
+    private AdminResponse part(AdminRequest request, long nowNanos) throws StorageException {
+        SnapshotStore.Id id = new SnapshotStore.Id(group, request.slot(), request.bytes(), request.checksum());
         Copy copy = copy(id, nowNanos); // This retains the snapshot even while the request is throttled.
         if (copy == null) {
-            return busy(asked);
+            return busy(request);
         }
-        Hold hold = hold(asked.lease(), id, nowNanos);
+        Hold hold = hold(request.lease(), id, nowNanos);
         copy.wasLeased |= hold != null;
         copy.isUnleased |= hold == null;
         copy.isActive = true;
         if (!throttle.isOpen(nowNanos)) {
-            return busy(asked);
+            return busy(request);
         }
-        Bytes part = copy.reader.read(asked.offset(), Math.max(1, Math.min(asked.maxBytes(), partBytesMax)));
+        Bytes part = copy.reader.read(request.offset(), Math.max(1, Math.min(request.maxBytes(), partBytesMax)));
         throttle.take(part.length());
-        copy.isActive = asked.offset() + part.length() < id.bytes();
+        copy.isActive = request.offset() + part.length() < id.bytes();
         if (hold != null) {
             hold.isCopying = copy.isActive;
         }
-        return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), part);
+        return new AdminResponse(request.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), part);
     }
 
     /** Makes a lease keep a snapshot, instead of the snapshot that it kept before. Returns null without a lease. */
@@ -184,8 +184,8 @@ final class SnapshotExporter {
         return holds.values().stream().anyMatch(hold -> hold.isCopying && hold.snapshot.equals(id));
     }
 
-    private static Operated busy(Operate asked) {
-        return new Operated(asked.id(), Status.OVERLOADED, "other copies are in progress");
+    private static AdminResponse busy(AdminRequest request) {
+        return new AdminResponse(request.id(), Status.OVERLOADED, "other copies are in progress");
     }
 
     private @Nullable Copy copy(SnapshotStore.Id id, long nowNanos) throws StorageException {

@@ -9,9 +9,9 @@ import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -32,7 +32,8 @@ public final class SnapshotJob implements Job {
      * Reports that a snapshot is durable. The snapshot replaces the log unless the snapshot is unverified (on trial),
      * which means that it has not been restored successfully yet.
      */
-    public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements LoopEvent<SnapshotEvents> {
+    public record Taken(SnapshotStore.Id id, long writtenMillis, boolean unverified)
+            implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.snapshots().onTaken(this);
@@ -59,7 +60,7 @@ public final class SnapshotJob implements Job {
     private static final long POLL_MILLIS = 10;
 
     private final int node;
-    private final BootstrapConfig founding;
+    private final BootstrapConfig bootstrapConfig;
     private final SnapshotStore store;
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
@@ -67,20 +68,20 @@ public final class SnapshotJob implements Job {
     private final Object lock = new Object();
     private @Nullable CapturedState captured; // guarded by lock
     private SnapshotStore.@Nullable Id settled; // The snapshot to promote; guarded by lock.
-    private volatile boolean onTrial;
-    private volatile LongSupplier vouchedUpTo = () -> Long.MAX_VALUE;
+    private volatile boolean unverified;
+    private volatile LongSupplier durablyChosenUpTo = () -> Long.MAX_VALUE;
     private volatile boolean finished;
     private final AtomicLong writes = new AtomicLong();
 
     public SnapshotJob(
             int node,
-            BootstrapConfig founding,
+            BootstrapConfig bootstrapConfig,
             SnapshotStore store,
             Mailbox<? extends SnapshotEvents> mailbox,
             TimeSource time,
             Meters meters) {
         this.node = node;
-        this.founding = founding;
+        this.bootstrapConfig = bootstrapConfig;
         this.store = store;
         this.mailbox = mailbox;
         this.time = time;
@@ -121,12 +122,12 @@ public final class SnapshotJob implements Job {
      * then find those slots in the journal.
      */
     void follow(LongSupplier journal) {
-        vouchedUpTo = journal;
+        durablyChosenUpTo = journal;
     }
 
     /** Sets whether the snapshots captured from now on start as unverified. Called by the loop. */
-    void putOnTrial(boolean first) {
-        onTrial = first;
+    void setUnverified(boolean first) {
+        unverified = first;
     }
 
     /** Promotes an unverified snapshot. The result is {@link Settled} or {@link Failed}. Called by the loop. */
@@ -141,14 +142,14 @@ public final class SnapshotJob implements Job {
      * {@return whether a snapshot was discarded, and no snapshot that reaches the same slot has been restored since}
      */
     boolean hasDismissed() {
-        return store.hasDismissed(founding.group());
+        return store.hasDismissed(bootstrapConfig.group());
     }
 
     /**
      * {@return whether the snapshot that {@link #hasDismissed} refers to was discarded because {@code restore} failed}
      */
     boolean hasFailed() {
-        return store.hasFailed(founding.group());
+        return store.hasFailed(bootstrapConfig.group());
     }
 
     /**
@@ -161,15 +162,15 @@ public final class SnapshotJob implements Job {
      *     snapshot reaches this slot
      * @return the slot of the latest verified snapshot; 0 if there is none
      */
-    long endTrial(boolean isNeeded, long trimmedUpTo) {
+    long resolveUnverified(boolean isNeeded, long trimmedUpTo) {
         try {
-            SnapshotStore.Id id = store.onTrial(founding.group());
-            if (id != null && (isNeeded || SnapshotRestorer.soundUpTo(store, founding.group()) < trimmedUpTo)) {
+            SnapshotStore.Id id = store.onTrial(bootstrapConfig.group());
+            if (id != null && (isNeeded || SnapshotRestorer.soundUpTo(store, bootstrapConfig.group()) < trimmedUpTo)) {
                 store.settle(id);
             } else if (id != null) {
                 store.dismiss(id, false);
             }
-            SnapshotStore.Id counting = store.latest(founding.group());
+            SnapshotStore.Id counting = store.latest(bootstrapConfig.group());
             return counting == null ? 0 : counting.slot();
         } catch (StorageException e) {
             LOG.warn(
@@ -196,7 +197,7 @@ public final class SnapshotJob implements Job {
     @Override
     public boolean step() {
         synchronized (lock) {
-            while (!finished && settled == null && (captured == null || !isVouchedFor(captured))) {
+            while (!finished && settled == null && (captured == null || !isDurablyChosen(captured))) {
                 try {
                     lock.wait(captured == null ? 0 : POLL_MILLIS);
                 } catch (InterruptedException e) {
@@ -215,11 +216,11 @@ public final class SnapshotJob implements Job {
         writeNext();
     }
 
-    private boolean isVouchedFor(CapturedState state) {
+    private boolean isDurablyChosen(CapturedState state) {
         if (state.application() instanceof CapturedCheckpoint && store instanceof CheckpointStore) {
             return true; // A restart never restores a checkpoint, so there is no need to wait.
         }
-        return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
+        return !unverified || state.slot() <= durablyChosenUpTo.getAsLong();
     }
 
     /** {@return how many snapshot buffers have been written since the start} Any thread may call this. */
@@ -281,16 +282,16 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    private void write(CapturedState state, long begunNanos) throws IOException {
-        Meters.Begun measured = meters.snapshot();
-        boolean isTried = onTrial;
-        int group = founding.group();
+    private void write(CapturedState state, long startNanos) throws IOException {
+        Meters.TimerSample measured = meters.snapshot();
+        boolean isTried = unverified;
+        int group = bootstrapConfig.group();
         try (SnapshotStore.Writer writer =
                 isTried ? store.createOnTrial(group, state.slot()) : store.create(group, state.slot())) {
             SnapshotOutput out = new SnapshotOutput(writer, this::countProgress);
             long now = time.currentTimeMillis();
             try {
-                state.writeTo(out, founding, now);
+                state.writeTo(out, bootstrapConfig, now);
                 // Thrown by the state machine, or thrown by the store and passed on by the state machine.
             } catch (IOException | RuntimeException e) {
                 out.throwBug();
@@ -298,28 +299,28 @@ public final class SnapshotJob implements Job {
                 return;
             }
             out.finish();
-            taken(state, new Taken(writer.commit(), now, isTried), measured, begunNanos);
+            taken(state, new Taken(writer.commit(), now, isTried), measured, startNanos);
         }
     }
 
     private void publish(CapturedState state, CheckpointStore checkpoints, CapturedCheckpoint checkpoint)
             throws IOException {
-        Meters.Begun measured = meters.snapshot();
-        long begunNanos = time.nanoTime();
+        Meters.TimerSample measured = meters.snapshot();
+        long startNanos = time.nanoTime();
         long now = time.currentTimeMillis();
         SnapshotStore.Id id;
         try {
             id = checkpoints.publish(
-                    founding.group(),
+                    bootstrapConfig.group(),
                     state.slot(),
                     checkpoint,
-                    out -> state.writeLibraryState(out, founding, now),
+                    out -> state.writeLibraryState(out, bootstrapConfig, now),
                     this::countProgress);
         } catch (RuntimeException e) {
             failed(state, e);
             return;
         }
-        taken(state, new Taken(id, now, false), measured, begunNanos);
+        taken(state, new Taken(id, now, false), measured, startNanos);
     }
 
     /** Counts one step of a snapshot, and returns whether the snapshot is abandoned. */
@@ -328,7 +329,7 @@ public final class SnapshotJob implements Job {
         return finished;
     }
 
-    private void taken(CapturedState state, Taken taken, Meters.@Nullable Begun measured, long begunNanos) {
+    private void taken(CapturedState state, Taken taken, Meters.@Nullable TimerSample measured, long startNanos) {
         SnapshotStore.Id id = taken.id();
         LOG.info(
                 "node {} took a snapshot of slot {}: {} sessions, {} bytes, in {} ms",
@@ -336,7 +337,7 @@ public final class SnapshotJob implements Job {
                 id.slot(),
                 state.sessions().sessions().size(),
                 id.bytes(),
-                (time.nanoTime() - begunNanos) / 1_000_000);
+                (time.nanoTime() - startNanos) / 1_000_000);
         meters.wrote(measured, id.slot(), id.bytes());
         HostedSnapshots.whenDurableIn(store, () -> mailbox.add(taken));
     }

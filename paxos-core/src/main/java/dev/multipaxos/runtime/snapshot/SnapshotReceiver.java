@@ -1,11 +1,11 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
@@ -120,7 +120,7 @@ final class SnapshotReceiver {
      */
     void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, long nowNanos) {
         SnapshotStore.Id id = TransferJob.id(group, offer.id());
-        noticeExecuted(nowNanos);
+        pollExecuted(nowNanos);
         if (id.slot() < lowestUseful || id.slot() <= executed || isAvoided(from, id, nowNanos)) {
             return;
         }
@@ -151,7 +151,7 @@ final class SnapshotReceiver {
             int before = now.view(self).tenths();
             if (now.onPart(from, chunk, nowNanos)) {
                 SnapshotTransfer view = now.view(self);
-                if (now.isWhole()) {
+                if (now.isComplete()) {
                     complete(now, nowNanos);
                 } else if (view.tenths() > before) {
                     host.notifyListener(listener -> listener.snapshotTransferProgress(view));
@@ -203,8 +203,8 @@ final class SnapshotReceiver {
             retreat(id.slot(), e, nowNanos);
             return;
         }
-        IncomingSnapshot begun = new IncomingSnapshot(id, writer, from, partBytesMax, host, nowNanos);
-        incoming = begun;
+        IncomingSnapshot started = new IncomingSnapshot(id, writer, from, partBytesMax, host, nowNanos);
+        incoming = started;
         LOG.info(
                 "node {} is at slot {} and fetches a snapshot of slot {}, {} bytes, from node {}",
                 self,
@@ -212,12 +212,12 @@ final class SnapshotReceiver {
                 id.slot(),
                 id.bytes(),
                 from);
-        SnapshotTransfer view = begun.view(self);
+        SnapshotTransfer view = started.view(self);
         host.notifyListener(listener -> listener.snapshotTransferStarted(view));
-        if (begun.isWhole()) { // The snapshot is empty.
-            complete(begun, nowNanos);
+        if (started.isComplete()) { // The snapshot is empty.
+            complete(started, nowNanos);
         } else {
-            begun.ask(nowNanos);
+            started.requestChunks(nowNanos);
         }
     }
 
@@ -301,7 +301,7 @@ final class SnapshotReceiver {
         if (now != null && installing && now.id().equals(id)) {
             incoming = null;
             installing = false;
-            noticeExecuted(nowNanos);
+            pollExecuted(nowNanos);
             if (executed < id.slot()) { // Otherwise the snapshot merely arrived too late.
                 avoid(now, nowNanos);
                 backOff(nowNanos);
@@ -363,7 +363,7 @@ final class SnapshotReceiver {
 
     /** Repeats requests, switches to another provider or abandons the transfer, whichever is due. */
     void step(long nowNanos) {
-        noticeExecuted(nowNanos);
+        pollExecuted(nowNanos);
         IncomingSnapshot now = incoming;
         if (now == null) {
             return;
@@ -382,7 +382,7 @@ final class SnapshotReceiver {
         }
     }
 
-    private void noticeExecuted(long nowNanos) {
+    private void pollExecuted(long nowNanos) {
         long slot = executedUpTo.getAsLong();
         if (slot != executed) {
             executed = slot;

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.snapshot;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Backoff;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 

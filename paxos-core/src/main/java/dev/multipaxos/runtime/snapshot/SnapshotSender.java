@@ -35,7 +35,7 @@ final class SnapshotSender {
     /** The delay before retrying a chunk that the transport rejected. */
     private static final long FULL_PAUSE_NANOS = 20_000_000;
 
-    private static final int ASKED_MAX = 16;
+    private static final int REQUESTS_MAX = 16;
     private static final int PART_BYTES_MIN = 1_024;
     /** Limits the chunk size so that the rate allows at least this many chunks per second. */
     private static final int PARTS_PER_SECOND_MIN = 8;
@@ -44,13 +44,13 @@ final class SnapshotSender {
     private static final class Sending {
         private final int to;
         private final SnapshotStore.Id id;
-        private final ArrayDeque<ControlMessage.SnapshotRequest> asked = new ArrayDeque<>();
+        private final ArrayDeque<ControlMessage.SnapshotRequest> requests = new ArrayDeque<>();
         private SnapshotStore.@Nullable Reader reader; // Null once the snapshot is no longer being read.
         private long heardNanos;
         private long pausedUntilNanos;
         private long holdsUpTo; // The receiver needs the log above this slot.
         private long sent;
-        private boolean over; // Whether all chunks were sent, or the receiver no longer needs the rest.
+        private boolean done; // Whether all chunks were sent, or the receiver no longer needs the rest.
 
         Sending(int to, SnapshotStore.Id id, SnapshotStore.Reader reader, long nowNanos) {
             this.to = to;
@@ -186,12 +186,12 @@ final class SnapshotSender {
             }
             sending = new Sending(from, id, reader, nowNanos);
             sendings.put(from, sending);
-            begun(sending);
+            logStart(sending);
             publish();
         }
         sending.heardNanos = nowNanos;
-        if (request.maxBytes() > 0 && sending.asked.size() < ASKED_MAX && !sending.asked.contains(request)) {
-            sending.asked.add(request);
+        if (request.maxBytes() > 0 && sending.requests.size() < REQUESTS_MAX && !sending.requests.contains(request)) {
+            sending.requests.add(request);
         }
     }
 
@@ -210,7 +210,7 @@ final class SnapshotSender {
         host.takeSnapshot(true);
     }
 
-    private void begun(Sending sending) {
+    private void logStart(Sending sending) {
         LOG.info(
                 "node {} sends its snapshot of slot {}, {} bytes, to node {}",
                 self,
@@ -223,13 +223,13 @@ final class SnapshotSender {
 
     private void giveUp(Sending sending) {
         sending.close();
-        if (!sending.over) {
+        if (!sending.done) {
             ended(sending, false);
         }
     }
 
     private void ended(Sending sending, boolean whole) {
-        sending.over = true;
+        sending.done = true;
         LOG.info(
                 "node {} has sent {} of {} bytes of its snapshot of slot {} to node {}{}",
                 self,
@@ -247,7 +247,7 @@ final class SnapshotSender {
     /** Sends the chunks that the rate limit allows, and abandons receivers that have timed out. */
     void step(long nowNanos) {
         Sending next = next(nowNanos);
-        for (int i = 0; i < ASKED_MAX && next != null && throttle.isOpen(nowNanos); i++) {
+        for (int i = 0; i < REQUESTS_MAX && next != null && throttle.isOpen(nowNanos); i++) {
             lastServed = next.to;
             serve(next, nowNanos);
             next = next(nowNanos);
@@ -264,7 +264,7 @@ final class SnapshotSender {
     }
 
     private static boolean isReady(Sending sending, long nowNanos) {
-        return !sending.asked.isEmpty() && nowNanos - sending.pausedUntilNanos >= 0;
+        return !sending.requests.isEmpty() && nowNanos - sending.pausedUntilNanos >= 0;
     }
 
     /** Selects the next ready receiver, round-robin. */
@@ -283,9 +283,9 @@ final class SnapshotSender {
 
     private void serve(Sending sending, long nowNanos) {
         SnapshotStore.Reader reader = sending.reader;
-        ControlMessage.SnapshotRequest request = sending.asked.element();
+        ControlMessage.SnapshotRequest request = sending.requests.element();
         if (reader == null) {
-            sending.asked.clear(); // The receiver is already reading the log.
+            sending.requests.clear(); // The receiver is already reading the log.
             return;
         }
         ControlMessage.SnapshotChunk part;
@@ -296,14 +296,14 @@ final class SnapshotSender {
         } catch (StorageException e) {
             damaged(sending.id, e);
             host.sendMessage(sending.to, new ControlMessage.SnapshotGone(request.id()));
-            sending.asked.clear();
+            sending.requests.clear();
             sending.close();
             return;
         }
         if (part.bytes().length() == 0) {
-            sending.asked.remove();
+            sending.requests.remove();
         } else if (host.sendBulk(sending.to, part)) {
-            sending.asked.remove();
+            sending.requests.remove();
             throttle.take(part.bytes().length());
             progress(sending, part.offset() + part.bytes().length());
         } else {
@@ -315,7 +315,7 @@ final class SnapshotSender {
         int before = sending.view(self).tenths();
         sending.sent = Math.max(sending.sent, upTo);
         SnapshotTransfer view = sending.view(self);
-        if (sending.sent == sending.id.bytes() && !sending.over) {
+        if (sending.sent == sending.id.bytes() && !sending.done) {
             ended(sending, true);
         } else if (view.tenths() > before) {
             host.notifyListener(listener -> listener.snapshotTransferProgress(view));
@@ -327,7 +327,7 @@ final class SnapshotSender {
         long due = Long.MAX_VALUE;
         for (Sending sending : sendings.values()) {
             due = Math.min(due, sending.heardNanos + SILENT_NANOS_MAX);
-            if (!sending.asked.isEmpty()) {
+            if (!sending.requests.isEmpty()) {
                 due = Math.min(due, Math.max(sending.pausedUntilNanos, throttle.opensNanos(nowNanos)));
             }
         }
@@ -360,7 +360,7 @@ final class SnapshotSender {
     List<SnapshotTransfer> view() {
         List<SnapshotTransfer> views = new ArrayList<>();
         for (Sending sending : sendings.values()) {
-            if (!sending.over) {
+            if (!sending.done) {
                 views.add(sending.view(self));
             }
         }

@@ -26,9 +26,9 @@ final class SnapshotVerification {
     private boolean isOn;
     // Whether an earlier start failed to restore a snapshot, and no restore has succeeded since.
     private boolean failed;
-    private boolean complained; // Whether the warning about that failure was logged.
-    private boolean proved; // Whether the state machine was restored from a snapshot and read all of it.
-    private long begunPosition; // The journal after this position is needed if the unverified snapshot fails.
+    private boolean warned; // Whether the warning about that failure was logged.
+    private boolean verified; // Whether the state machine was restored from a snapshot and read all of it.
+    private long startPosition; // The journal after this position is needed if the unverified snapshot fails.
     private SnapshotStore.@Nullable Id snapshot; // The newest unverified snapshot.
 
     /**
@@ -37,17 +37,17 @@ final class SnapshotVerification {
      * @param self this node's id
      * @param retention limits how much of the log is retained
      * @param isOn false if there is no state to fall back on
-     * @param proved whether a snapshot has been restored, and no snapshot has been discarded since then
+     * @param verified whether a snapshot has been restored, and no snapshot has been discarded since then
      * @param failed whether {@code restore} failed on a snapshot, and no snapshot has been restored since then
      * @param position the position after which the journal is needed if an unverified snapshot fails
      */
-    SnapshotVerification(int self, Retention retention, boolean isOn, boolean proved, boolean failed, long position) {
+    SnapshotVerification(int self, Retention retention, boolean isOn, boolean verified, boolean failed, long position) {
         this.self = self;
         this.retention = retention;
         this.isOn = isOn && retention.unverifiedSnapshotLogBytes() > 0;
-        this.proved = proved;
+        this.verified = verified;
         this.failed = failed;
-        this.begunPosition = position;
+        this.startPosition = position;
     }
 
     boolean isOn() {
@@ -74,16 +74,16 @@ final class SnapshotVerification {
      */
     void restored(boolean whole, long position) {
         snapshot = null;
-        proved = whole;
+        verified = whole;
         failed &= !whole;
-        begunPosition = position;
+        startPosition = position;
     }
 
     /**
      * Records that the state machine's own store covers the journal up to this position, so that part is not needed.
      */
     void stored(long position) {
-        begunPosition = position;
+        startPosition = position;
     }
 
     /** Records that the snapshots up to a slot were deleted, so that none of them is promoted. */
@@ -105,8 +105,8 @@ final class SnapshotVerification {
     }
 
     /** {@return whether {@code restore} has read a complete snapshot since this node started} */
-    boolean isProved() {
-        return proved;
+    boolean isVerified() {
+        return verified;
     }
 
     /**
@@ -120,8 +120,8 @@ final class SnapshotVerification {
     /** Ends the verification period if the journal has grown too much since the latest verified snapshot. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
-        long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
-        if (isOn && position - begunPosition > most) {
+        long most = verified ? usual : usual + retention.unverifiedSnapshotLogBytes();
+        if (isOn && position - startPosition > most) {
             end("more than " + most + " bytes of log have accumulated (Retention.unverifiedSnapshotLogBytes is "
                     + retention.unverifiedSnapshotLogBytes() + ")");
         }
@@ -133,8 +133,8 @@ final class SnapshotVerification {
      */
     private void end(String why) {
         if (isOn && failed) {
-            if (!complained) {
-                complained = true;
+            if (!warned) {
+                warned = true;
                 LOG.warn(
                         "node {} keeps its whole log although {}: `restore` failed at an earlier start, and"
                                 + " has not succeeded since. If you have not done so yet, correct `writeTo` or"
@@ -145,7 +145,7 @@ final class SnapshotVerification {
             }
             return;
         }
-        if (isOn && !proved) {
+        if (isOn && !verified) {
             LOG.warn(
                     "node {} now deletes the log that its snapshots cover, although no snapshot has been"
                             + " restored yet: {}. If `restore` cannot read what `writeTo` writes, that part of the"

@@ -63,7 +63,8 @@ public final class Snapshots {
     private final Consumer<Consumer<NodeListener>> notifier;
     private final StorePoller storePoller = new StorePoller();
 
-    private final List<SnapshotCall> asked = new ArrayList<>(); // Calls that wait for the next snapshot to begin.
+    private final List<SnapshotCall> waitingCalls =
+            new ArrayList<>(); // Calls that wait for the next snapshot to begin.
     private final List<SnapshotCall> served = new ArrayList<>(); // Calls that wait for the snapshot in progress.
     private boolean taking; // Whether a snapshot is being taken or promoted.
     private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
@@ -73,7 +74,7 @@ public final class Snapshots {
             // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
             awaitsMemberSnapshot;
     private long awaitedSlot; // On a host, the slot that the snapshot for this witness must reach.
-    private long begunPosition; // The journal position when the last attempt began.
+    private long startPosition; // The journal position when the last attempt began.
     private TransferJob.@Nullable Copied copied; // A snapshot to delete once the store has made its slot durable.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
@@ -109,14 +110,14 @@ public final class Snapshots {
         this.view = found;
         this.isPartial = found.unreadBytes() > 0;
         boolean isNeeded = journal.installedAtStart() >= found.slot();
-        trim.begin(isPartial ? job.endTrial(isNeeded, initialSnapshotState.trimmedUpTo()) : found.slot());
-        this.begunPosition = journal.position() - initialSnapshotState.journalBytes();
+        trim.begin(isPartial ? job.resolveUnverified(isNeeded, initialSnapshotState.trimmedUpTo()) : found.slot());
+        this.startPosition = journal.position() - initialSnapshotState.journalBytes();
         this.repair = new Repair(initialSnapshotState, apply, trim);
         boolean mayFallBack = !repair.isDue() && !repair.isRebuilding();
-        boolean proved = found.slot() > 0 && !isPartial && !job.hasDismissed();
-        job.follow(journal::vouchedUpTo);
+        boolean verified = found.slot() > 0 && !isPartial && !job.hasDismissed();
+        job.follow(journal::durablyChosenUpTo);
         this.snapshotVerification =
-                new SnapshotVerification(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
+                new SnapshotVerification(self, retention, mayFallBack, verified, job.hasFailed(), startPosition);
     }
 
     /**
@@ -128,16 +129,16 @@ public final class Snapshots {
     }
 
     /** Starts a snapshot if a snapshot is due. Called every few ticks. */
-    public void sweep() {
-        trim.sweep();
+    public void startIfDue() {
+        trim.trimIfDue();
         snapshotVerification.endIfLong(journal.position());
         settle();
-        if (repair.sweep(taking)) {
+        if (repair.startIfDue(taking)) {
             begin();
         }
         long every = retention.snapshotEveryBytes();
-        boolean isLong = every > 0 && journal.position() - begunPosition >= every;
-        if (!taking && (isLong || isDueForSpace || storePoller.sweep()) && !repair.isRebuilding()) {
+        boolean isLong = every > 0 && journal.position() - startPosition >= every;
+        if (!taking && (isLong || isDueForSpace || storePoller.checkPollDue()) && !repair.isRebuilding()) {
             isDueForSpace = false;
             begin();
         }
@@ -157,7 +158,7 @@ public final class Snapshots {
     }
 
     void onSettled(SnapshotStore.Id id) {
-        trim.coveredBySnapshot(id.slot(), begunPosition);
+        trim.coveredBySnapshot(id.slot(), startPosition);
         succeeded();
     }
 
@@ -165,7 +166,7 @@ public final class Snapshots {
      * Handles the application's request for a snapshot. The requested snapshot must cover all commands executed so far,
      * so a snapshot that is already in progress does not satisfy the request.
      */
-    public void ask(SnapshotCall call) {
+    public void requestSnapshot(SnapshotCall call) {
         if (apply.isWitness() && call.finishesKeyRotation()) {
             retireOldKeysAsWitness(call);
             return;
@@ -191,7 +192,7 @@ public final class Snapshots {
                                     + " `writeTo` or `restore`, and restart the node"));
             return;
         }
-        asked.add(call);
+        waitingCalls.add(call);
         if (!taking) {
             begin();
         }
@@ -202,14 +203,14 @@ public final class Snapshots {
      * replacement, the node cannot fall back on the log if {@code restore} fails. By default, these parts are therefore
      * replaced only after {@code restore} has worked once.
      *
-     * @param evenIfUnproved whether to replace these parts even if no snapshot has been restored yet
+     * @param evenIfUnverified whether to replace these parts even if no snapshot has been restored yet
      * @return false if such a part of the journal has to stay
      */
-    private boolean retireOldKeys(boolean evenIfUnproved) {
+    private boolean retireOldKeys(boolean evenIfUnverified) {
         if (encryption.get().isRotationFinished()) {
             return true;
         }
-        if (!isPartial && (evenIfUnproved || snapshotVerification.isProved())) {
+        if (!isPartial && (evenIfUnverified || snapshotVerification.isVerified())) {
             snapshotVerification.endForKeyRotation();
         }
         if (!snapshotVerification.isOn()) {
@@ -302,18 +303,18 @@ public final class Snapshots {
             return;
         }
         taking = true;
-        begunPosition = journal.position();
-        served.addAll(asked);
-        asked.clear();
+        startPosition = journal.position();
+        served.addAll(waitingCalls);
+        waitingCalls.clear();
         // Write no snapshot after a partial restore: the state may be incomplete, and the log still has all data.
         if (isPartial && snapshotVerification.isOn()) {
             served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }
-        job.putOnTrial(snapshotVerification.isOn());
+        job.setUnverified(snapshotVerification.isOn());
         if (served.isEmpty() && !wanted && apply.isDurable()) {
-            apply.askStored(); // The state machine's own store covers the log, just as a snapshot does.
+            apply.requestStored(); // The state machine's own store covers the log, just as a snapshot does.
             return;
         }
         apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());
@@ -328,7 +329,7 @@ public final class Snapshots {
         taking = false;
         wanted = false;
         served.clear();
-        if (!asked.isEmpty()) {
+        if (!waitingCalls.isEmpty()) {
             begin();
         }
     }
@@ -340,10 +341,10 @@ public final class Snapshots {
         }
         copied = null;
         trim.taken(id);
-        if (taken.onTrial()) {
+        if (taken.unverified()) {
             snapshotVerification.begin(id);
         } else {
-            trim.coveredBySnapshot(id.slot(), begunPosition);
+            trim.coveredBySnapshot(id.slot(), startPosition);
         }
         notifier.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));
         served.forEach(call -> call.succeed(id.slot()));
@@ -365,9 +366,9 @@ public final class Snapshots {
 
     /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
-        snapshotVerification.stored(begunPosition);
-        if (storePoller.onStored(slot, apply.executedUpTo(), begunPosition)) {
-            trim.stored(slot, begunPosition);
+        snapshotVerification.stored(startPosition);
+        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition)) {
+            trim.stored(slot, startPosition);
         }
         TransferJob.Copied unneeded = copied;
         if (unneeded == null || unneeded.slot() > slot) {
@@ -409,11 +410,11 @@ public final class Snapshots {
     public void onInstalled(View installed) {
         if (installed.slot() > view.slot()) {
             view = installed;
-            begunPosition = journal.position();
+            startPosition = journal.position();
             repair.installed(installed.slot());
             trim.installed(installed.slot());
             isPartial = installed.unreadBytes() > 0;
-            snapshotVerification.restored(!isPartial, begunPosition);
+            snapshotVerification.restored(!isPartial, startPosition);
         }
         trim.trim();
         notifier.accept(listener -> listener.snapshotInstalled(installed.slot()));
@@ -423,8 +424,8 @@ public final class Snapshots {
     public void onKept(View kept) {
         awaitsMemberSnapshot = false;
         view = kept;
-        trim.coveredBySnapshot(kept.slot(), begunPosition);
-        begunPosition = journal.position();
+        trim.coveredBySnapshot(kept.slot(), startPosition);
+        startPosition = journal.position();
         repair.succeeded();
         notifier.accept(listener -> listener.snapshotKept(kept.slot()));
     }
@@ -447,7 +448,7 @@ public final class Snapshots {
         return taking || awaitsMemberSnapshot;
     }
 
-    /** {@return whether a later {@link #sweep} may start a snapshot to replace data that the disk has lost} */
+    /** {@return whether a later {@link #startIfDue} may start a snapshot to replace data that the disk has lost} */
     public boolean isRepairDue() {
         return repair.isDue();
     }
@@ -455,9 +456,9 @@ public final class Snapshots {
     /** Fails all waiting calls because the node is stopping. */
     public void failAll(StopReason stopReason) {
         served.forEach(call -> call.fail(stopReason.exception(false)));
-        asked.forEach(call -> call.fail(stopReason.exception(false)));
+        waitingCalls.forEach(call -> call.fail(stopReason.exception(false)));
         served.clear();
-        asked.clear();
+        waitingCalls.clear();
     }
 
     /** {@return the slot of the newest snapshot, or 0 if that snapshot has been deleted} */

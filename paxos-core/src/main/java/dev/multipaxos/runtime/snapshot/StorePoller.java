@@ -9,18 +9,18 @@ final class StorePoller {
     /** A smaller part of the journal is not worth another trim. */
     private static final long BYTES_MIN = 16 << 20;
 
-    private static final int SWEEPS_PER_POLL = 16;
+    private static final int CHECKS_PER_POLL = 16;
 
     private long storedSlot;
     private long awaitedSlot; // Polling continues until the store reports this slot.
     private long caughtUpPosition; // The journal position when the store had last caught up.
-    private int sweeps;
+    private int checks;
     private boolean isPoll; // Whether the request in progress is a poll.
 
     /** {@return whether the store should be asked now} Called every few ticks, unless a request is in progress. */
-    boolean sweep() {
-        sweeps = storedSlot < awaitedSlot ? sweeps + 1 : 0;
-        isPoll = sweeps > 0 && sweeps % SWEEPS_PER_POLL == 0;
+    boolean checkPollDue() {
+        checks = storedSlot < awaitedSlot ? checks + 1 : 0;
+        isPoll = checks > 0 && checks % CHECKS_PER_POLL == 0;
         return isPoll;
     }
 
@@ -32,7 +32,7 @@ final class StorePoller {
      * @return false if a poll has found no progress, so that a trim would be a wasted fsync
      */
     boolean onStored(long slot, long executed, long position) {
-        boolean isNews = !isPoll || slot > storedSlot;
+        boolean isNew = !isPoll || slot > storedSlot;
         if (slot >= (isPoll ? awaitedSlot : executed)) {
             caughtUpPosition = position;
         } else if (!isPoll && position - caughtUpPosition >= BYTES_MIN) {
@@ -40,6 +40,6 @@ final class StorePoller {
         }
         storedSlot = slot;
         isPoll = false;
-        return isNews;
+        return isNew;
     }
 }

@@ -4,9 +4,9 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -244,16 +244,16 @@ public final class TransferJob implements Job, LogReader.Transfers {
     /**
      * Queues an operator's request to copy a snapshot.
      *
-     * @param answer receives the response, on this job's thread
+     * @param response receives the response, on this job's thread
      * @return false if the request was dropped
      */
-    public boolean copy(ClientMessage.Operate asked, Consumer<ClientMessage.Operated> answer) {
-        return offer(now -> answer.accept(copies.answer(asked, now)));
+    public boolean copy(ClientMessage.AdminRequest request, Consumer<ClientMessage.AdminResponse> response) {
+        return offer(now -> response.accept(copies.handle(request, now)));
     }
 
     /** {@return the response to a request that renews or ends a backup's lease} */
-    public ClientMessage.Operated lease(ClientMessage.Operate asked) {
-        return leases.answer(asked, time.nanoTime());
+    public ClientMessage.AdminResponse lease(ClientMessage.AdminRequest request) {
+        return leases.handle(request, time.nanoTime());
     }
 
     /** Records that a backup was sent the log below a slot. */

@@ -77,7 +77,7 @@ public final class ClusterDiscovery {
     private final DiscoveryResponder responder;
     private final EarlyTransport transport;
     private final DiscoveryRequests requests;
-    private final long begunNanos;
+    private final long startNanos;
     private final Map<String, CompletableFuture<DiscoveryRequests.Outcome>> round = new TreeMap<>();
     private long polledNanos;
     private long listenedNanos;
@@ -122,9 +122,9 @@ public final class ClusterDiscovery {
         this.responder = new DiscoveryResponder(settings.group(), self, directory, this::reason, time);
         this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
         this.requests = new DiscoveryRequests(transport, settings.group(), self.address());
-        this.begunNanos = time.nanoTime();
-        this.roundNanos = begunNanos;
-        this.polledNanos = begunNanos;
+        this.startNanos = time.nanoTime();
+        this.roundNanos = startNanos;
+        this.polledNanos = startNanos;
     }
 
     /** {@return why the node is still waiting} Any thread may call this. */
@@ -206,7 +206,7 @@ public final class ClusterDiscovery {
                 new DiscoveryRules(settings.group(), settings.limits(), self, listed, outcomes).decide();
         if (isComplete || decision instanceof DiscoveryRules.Join) {
             isInRound = false;
-            roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - begunNanos) / 20);
+            roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - startNanos) / 20);
         }
         if (decision instanceof DiscoveryRules.Wait wait) {
             reason = wait.reason();
@@ -223,7 +223,7 @@ public final class ClusterDiscovery {
                         bootstrap.node(),
                         PeerText.quoted(self.cluster()),
                         listed);
-                return identity(bootstrap.node(), bootstrap.foundingRecord(), List.of());
+                return identity(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
             }
             reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
         }
@@ -246,11 +246,11 @@ public final class ClusterDiscovery {
 
     private Identity joined(int node, DiscoveryResponse.Initialized member) {
         LOG.info("{} {} joins the running cluster {}", settings.kind(), node, PeerText.quoted(self.cluster()));
-        return identity(node, member.view().foundingRecord(), member.view().contacts());
+        return identity(node, member.view().bootstrapRecord(), member.view().contacts());
     }
 
-    private Identity identity(int node, Bytes foundingRecord, List<Contact> contacts) {
+    private Identity identity(int node, Bytes bootstrapRecord, List<Contact> contacts) {
         reason = "it has id " + node + " and is initializing its directory";
-        return new Identity(node, settings.join().found(foundingRecord, contacts), transport);
+        return new Identity(node, settings.join().found(bootstrapRecord, contacts), transport);
     }
 }

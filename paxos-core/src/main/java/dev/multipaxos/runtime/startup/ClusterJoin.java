@@ -82,10 +82,10 @@ public final class ClusterJoin {
                         settings.node(),
                         settings.transport(),
                         joinConfig,
-                        joinConfig.foundingRecord(),
+                        joinConfig.bootstrapRecord(),
                         joinConfig.contacts());
             }
-            return new ClusterJoin(settings, joinConfig).ask(settings);
+            return new ClusterJoin(settings, joinConfig).querySeeds(settings);
         } catch (WireException e) {
             throw new IOException(
                     "the founding record cannot be read: " + e.getMessage() + ". Start a later version", e);
@@ -117,16 +117,16 @@ public final class ClusterJoin {
                 .response();
         return response instanceof DiscoveryResponse.Initialized member
                         && member.assigned() != 0
-                        && member.view().foundingRecord().equals(cluster.foundingRecord())
+                        && member.view().bootstrapRecord().equals(cluster.bootstrapRecord())
                 ? member.assigned()
                 : free(cluster);
     }
 
-    private <C, R> NodeSettings<C, R> ask(NodeSettings<C, R> raw) throws IOException {
+    private <C, R> NodeSettings<C, R> querySeeds(NodeSettings<C, R> raw) throws IOException {
         EarlyTransport transport =
                 new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes(), null);
         try {
-            ClientMessage.Description cluster = ask(transport);
+            ClientMessage.Description cluster = querySeeds(transport);
             int node = raw.node() == 0 ? chooseId(transport, cluster) : raw.node();
             Register register = cluster.register();
             if (register.named().containsAll(node, node)) {
@@ -139,8 +139,8 @@ public final class ClusterJoin {
             LOG.info(
                     "node {} joins cluster {}",
                     node,
-                    Long.toHexString(BootstrapConfigCodec.clusterId(cluster.foundingRecord())));
-            return with(raw, node, transport, joinConfig, cluster.foundingRecord(), cluster.contacts());
+                    Long.toHexString(BootstrapConfigCodec.clusterId(cluster.bootstrapRecord())));
+            return with(raw, node, transport, joinConfig, cluster.bootstrapRecord(), cluster.contacts());
         } catch (Throwable failure) {
             transport.close();
             throw failure;
@@ -161,7 +161,7 @@ public final class ClusterJoin {
      * Queries the seeds until one responds or the call timeout expires. The requests run in parallel, so that an
      * unresponsive seed does not delay the requests to the other seeds.
      */
-    private ClientMessage.Description ask(Transport transport) throws IOException {
+    private ClientMessage.Description querySeeds(Transport transport) throws IOException {
         long deadline = System.nanoTime() + settings.timing().callDeadline().toNanos();
         SeedRequests seedRequests = new SeedRequests();
         while (true) {
@@ -198,9 +198,9 @@ public final class ClusterJoin {
                 @Override
                 public void answered(Bytes frame) {
                     try {
-                        if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
+                        if (ClientCodec.decode(frame) instanceof ClientMessage.Description response) {
                             responder = seed;
-                            described.complete(answer);
+                            described.complete(response);
                         } else {
                             failed(seed + " sent an unexpected response");
                         }
@@ -241,23 +241,23 @@ public final class ClusterJoin {
             int node,
             Transport transport,
             JoinConfig joinConfig,
-            Bytes foundingRecord,
+            Bytes bootstrapRecord,
             List<Contact> contacts)
             throws WireException {
-        BootstrapConfig founding = BootstrapConfigCodec.decode(foundingRecord);
-        Membership founders = Membership.of(founding.members().stream()
-                .map(founder -> new Member(founder.node(), founder.address(), founder.zone()))
+        BootstrapConfig bootstrapConfig = BootstrapConfigCodec.decode(bootstrapRecord);
+        Membership initialMembers = Membership.of(bootstrapConfig.members().stream()
+                .map(member -> new Member(member.node(), member.address(), member.zone()))
                 .toList());
         Limits limits = raw.limits()
-                .withAlpha(founding.alpha())
-                .withValueBytes(Math.max(raw.limits().valueBytes(), founding.valueBytesMax()))
-                .withFrameBytes(Math.max(raw.limits().frameBytes(), founding.frameBytesMax()));
+                .withAlpha(bootstrapConfig.alpha())
+                .withValueBytes(Math.max(raw.limits().valueBytes(), bootstrapConfig.valueBytesMax()))
+                .withFrameBytes(Math.max(raw.limits().frameBytes(), bootstrapConfig.frameBytesMax()));
         return new NodeSettings<>(
                 node,
                 raw.group(),
-                founding.quorumSystem().equals("majority")
-                        ? founders
-                        : founders.withQuorums(founding.phase1(), founding.phase2()),
+                bootstrapConfig.quorumSystem().equals("majority")
+                        ? initialMembers
+                        : initialMembers.withQuorums(bootstrapConfig.phase1(), bootstrapConfig.phase2()),
                 raw.bind(),
                 raw.storage(),
                 transport,
@@ -270,8 +270,8 @@ public final class ClusterJoin {
                 raw.listener(),
                 raw.stateMachine(),
                 raw.commands(),
-                raw.answers(),
-                joinConfig.found(foundingRecord, contacts),
+                raw.results(),
+                joinConfig.found(bootstrapRecord, contacts),
                 raw.priority());
     }
 

@@ -75,7 +75,7 @@ final class DiscoveryResponder {
                         : Transport.Verdict.refused(PeerText.oneLine(refusal + ": " + reason.get()));
             } else if (hello instanceof Hello.Member member && member.group() == group) {
                 String name =
-                        BootstrapConfigCodec.decode(member.foundingRecord()).name();
+                        BootstrapConfigCodec.decode(member.bootstrapRecord()).name();
                 if ((name.isEmpty() || name.equals(self.cluster()))
                         && Address.remoteProblem(member.address()).isEmpty()) {
                     saw(Address.plain(member.address()));

@@ -37,7 +37,7 @@ final class DiscoveryRules {
     sealed interface Decision {}
 
     /** The node becomes an initial member. {@code isFirst} is true if no other node has done so yet. */
-    record Bootstrap(int node, Bytes foundingRecord, boolean isFirst) implements Decision {}
+    record Bootstrap(int node, Bytes bootstrapRecord, boolean isFirst) implements Decision {}
 
     /** The node requests an id. {@code member} is the response from {@code address}. */
     record Join(String address, Initialized member) implements Decision {
@@ -101,9 +101,9 @@ final class DiscoveryRules {
         } else if (initialized.isEmpty()) {
             return bootstrapNew();
         }
-        Bytes record = initialized.values().iterator().next().view().foundingRecord();
+        Bytes record = initialized.values().iterator().next().view().bootstrapRecord();
         if (initialized.values().stream()
-                        .anyMatch(node -> !node.view().foundingRecord().equals(record))
+                        .anyMatch(node -> !node.view().bootstrapRecord().equals(record))
                 || initialized.values().stream()
                                 .map(node -> node.view().instanceId())
                                 .filter(InstanceId::isKnown)
@@ -119,8 +119,8 @@ final class DiscoveryRules {
                     "the cluster at " + initialized.keySet()
                             + " was restored and is waiting for its initial members. Restore the backup on every machine that was listed in the restore");
         }
-        int founder = unusedFounderId(config);
-        return founder == 0 ? join() : new Bootstrap(founder, record, false);
+        int initialId = unusedInitialMemberId(config);
+        return initialId == 0 ? join() : new Bootstrap(initialId, record, false);
     }
 
     private Decision bootstrapNew() {
@@ -149,14 +149,14 @@ final class DiscoveryRules {
                             + String.join("; ", problems));
         }
         empty.put(self.address(), self);
-        List<Member> founders = new ArrayList<>();
+        List<Member> initialMembers = new ArrayList<>();
         for (Empty node : empty.values()) {
-            founders.add(new Member(
-                    node.certifiedNode() == 0 ? founders.size() + 1 : node.certifiedNode(),
+            initialMembers.add(new Member(
+                    node.certifiedNode() == 0 ? initialMembers.size() + 1 : node.certifiedNode(),
                     node.address(),
                     node.zone()));
         }
-        Membership membership = Membership.of(founders);
+        Membership membership = Membership.of(initialMembers);
         problems.addAll(membership.problems());
         if (empty.values().stream().allMatch(Empty::isWitness)) {
             problems.add("all nodes are witnesses, but at least one must have a state machine");
@@ -167,23 +167,23 @@ final class DiscoveryRules {
         BootstrapConfig record =
                 BootstrapCheck.record(group, membership, limits).withName(self.cluster());
         return new Bootstrap(
-                founders.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
+                initialMembers.get(listed.indexOf(self.address())).id(), BootstrapConfigCodec.encode(record), true);
     }
 
     /**
      * {@return the id of the initial member with this node's address, if the responses prove that no node has voted
      * under that id; otherwise 0}
      */
-    private int unusedFounderId(BootstrapConfig record) {
+    private int unusedInitialMemberId(BootstrapConfig record) {
         int own = 0;
-        boolean hasEmptyFounder = false;
-        for (BootstrapConfig.Founder founder : record.members()) {
-            Initialized node = initialized.get(founder.address());
-            if (founder.address().equals(self.address())) {
-                own = founder.node();
-            } else if (empty.containsKey(founder.address())) {
-                hasEmptyFounder = true;
-            } else if (node == null || node.view().node() != founder.node()) {
+        boolean hasEmptyMember = false;
+        for (BootstrapConfig.InitialMember member : record.members()) {
+            Initialized node = initialized.get(member.address());
+            if (member.address().equals(self.address())) {
+                own = member.node();
+            } else if (empty.containsKey(member.address())) {
+                hasEmptyMember = true;
+            } else if (node == null || node.view().node() != member.node()) {
                 return 0;
             }
         }
@@ -191,7 +191,7 @@ final class DiscoveryRules {
             // If another initial member has an empty directory, that member has normally not started yet. But once any
             // member is allowed to vote, the empty directory could be the replacement for a lost one. The lost
             // directory may have held the only evidence that this node's id was already used.
-            if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyFounder)) {
+            if (node.met().contains(own) || node.view().version() != 0 || (node.votes() && hasEmptyMember)) {
                 return 0;
             }
         }

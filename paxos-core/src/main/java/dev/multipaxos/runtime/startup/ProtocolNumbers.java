@@ -23,11 +23,11 @@ public final class ProtocolNumbers {
     private ProtocolNumbers() {}
 
     /** {@return the initial configuration} */
-    public static Configuration configuration(BootstrapConfig founding) {
+    public static Configuration configuration(BootstrapConfig bootstrapConfig) {
         return new Configuration(
-                new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
-                founding.members().stream()
-                        .map(founder -> new Voter(founder.node(), 0, founder.zone()))
+                new Quorums(bootstrapConfig.voters(), bootstrapConfig.phase1(), bootstrapConfig.phase2()),
+                bootstrapConfig.members().stream()
+                        .map(member -> new Voter(member.node(), 0, member.zone()))
                         .toList());
     }
 

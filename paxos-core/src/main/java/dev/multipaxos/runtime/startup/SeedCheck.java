@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.JoinConfig;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
@@ -48,8 +48,8 @@ public final class SeedCheck implements Participation {
     private volatile @Nullable String outdated;
     private volatile boolean confirmed;
     private boolean pending;
-    private boolean hasAsked;
-    private long askedNanos;
+    private boolean hasRequested;
+    private long requestedNanos;
 
     public SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId, Replica replica) {
         JoinConfig joinConfig = settings.joinConfig();
@@ -96,8 +96,8 @@ public final class SeedCheck implements Participation {
      * @throws StorageRefused in two cases: the node is not a member and its seeds lead only to another cluster; or its
      *     directory is an old copy from the time when it was the only member
      */
-    public void sweep(boolean isMember, long nowNanos) {
-        boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
+    public void checkTimeouts(boolean isMember, long nowNanos) {
+        boolean isDue = !hasRequested || nowNanos - requestedNanos >= ROUND_NANOS;
         // Read the awaited set before the results. A response is evaluated before its seed is removed from the awaited
         // set. If the set is empty now, the results below are therefore complete.
         boolean isComplete = awaited.isEmpty();
@@ -105,7 +105,7 @@ public final class SeedCheck implements Participation {
         if (reason != null) {
             throw new StorageRefused(StorageRefused.Reason.OLD_COPY, reason);
         }
-        if (hasAsked && (isDue || isComplete)) {
+        if (hasRequested && (isDue || isComplete)) {
             pending = false;
             if (!confirmed && !isMember && mayStop() && !foreign.isEmpty()) {
                 throw new StorageRefused(
@@ -116,14 +116,14 @@ public final class SeedCheck implements Participation {
                                 + " join the cluster that the seeds belong to");
             }
         }
-        if (isDue && (!hasAsked || (!confirmed && !isMember && mayStop()))) {
-            hasAsked = true;
-            askedNanos = nowNanos;
-            seeds.stream().filter(awaited::add).forEach(this::ask);
+        if (isDue && (!hasRequested || (!confirmed && !isMember && mayStop()))) {
+            hasRequested = true;
+            requestedNanos = nowNanos;
+            seeds.stream().filter(awaited::add).forEach(this::sendRequest);
         }
     }
 
-    private void ask(String seed) {
+    private void sendRequest(String seed) {
         ClusterJoin.describe(settings.transport(), identity.group(), seed, response -> {
             if (response != null) {
                 judge(seed, response);
@@ -133,7 +133,7 @@ public final class SeedCheck implements Participation {
     }
 
     private void judge(String seed, Description response) {
-        long cluster = BootstrapConfigCodec.clusterId(response.foundingRecord());
+        long cluster = BootstrapConfigCodec.clusterId(response.bootstrapRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
             // As the only member, this node must have voted for any membership change that the seed reports. If the

@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.ReplacementAdvice;
 import dev.multipaxos.runtime.snapshot.Snapshots;

@@ -8,14 +8,13 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replay;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.RecordAppender;
-import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
@@ -27,6 +26,7 @@ import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
@@ -52,7 +52,7 @@ public final class StorageRecovery {
     private final GroupConfig<?, ?> settings;
     private final DurableStorage storage;
     private final MemberStart start;
-    private final BootstrapCheck founded;
+    private final BootstrapCheck initialBootstrap;
     private final Execution<?, ?> execution;
     private final SlotExecution slots;
     private final AtomicBoolean executed;
@@ -78,7 +78,7 @@ public final class StorageRecovery {
         this.settings = settings;
         this.storage = settings.storage();
         this.start = start;
-        this.founded = start.bootstrap();
+        this.initialBootstrap = start.bootstrap();
         this.execution = execution;
         this.slots = slots;
         this.executed = executed;
@@ -93,43 +93,44 @@ public final class StorageRecovery {
      *     bootstrap configuration; in that case nothing was executed
      */
     public RecoveredState recover(DurableStorage.Identity opened, TimeSource time) throws StorageException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         checkRequired();
         long trimmedUpTo = storage.trimmedUpTo(settings.group());
-        boolean other = !founded.matchesConfigured() && !founded.raisesLimits();
+        boolean other = !initialBootstrap.matchesConfigured() && !initialBootstrap.raisesLimits();
         if (other && (trimmedUpTo > 0 || hasSnapshot())) {
-            throw founded.refusal(settings.node());
+            throw initialBootstrap.refusal(settings.node());
         }
         executed.set(true); // set first: opening the store or restoring a snapshot may fail half-way
         long stored = openStore();
-        StoreCheck store = new StoreCheck(settings, founded, opened.storageId(), execution, stored);
-        execution.identity().bindTo(opened.storageId(), founded.cluster());
+        StoreCheck store = new StoreCheck(settings, initialBootstrap, opened.storageId(), execution, stored);
+        execution.identity().bindTo(opened.storageId(), initialBootstrap.cluster());
         importPending = store.importsData();
         StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);
         Replay replay =
                 new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
-        BootstrapConfig.Origin origin = founded.record().origin();
+        BootstrapConfig.Origin origin = initialBootstrap.record().origin();
         JournalAtStart journal = new JournalAtStart(
-                begin.slot(), replay, other ? founded.refusal(settings.node()) : null, origin != null, store);
+                begin.slot(), replay, other ? initialBootstrap.refusal(settings.node()) : null, origin != null, store);
         storage.replay(journal);
         store.finish();
         boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();
         if (other && hasVoted) {
-            throw founded.refusal(settings.node());
+            throw initialBootstrap.refusal(settings.node());
         }
         JournalMetadata journalMetadata = journal.journalMetadata();
-        BootstrapCheck bootstrapCheck = hasVoted ? founded : founded.corrected(journalMetadata.pinned());
-        if (!bootstrapCheck.equals(founded)) {
-            foundAnew(bootstrapCheck, journalMetadata);
+        BootstrapCheck bootstrapCheck =
+                hasVoted ? initialBootstrap : initialBootstrap.corrected(journalMetadata.pinned());
+        if (!bootstrapCheck.equals(initialBootstrap)) {
+            replaceBootstrapConfig(bootstrapCheck, journalMetadata);
             execution.identity().bindTo(opened.storageId(), bootstrapCheck.cluster());
-            execution.members().foundAnew(ProtocolNumbers.configuration(bootstrapCheck.record()));
+            execution.members().replaceBootstrapConfig(ProtocolNumbers.configuration(bootstrapCheck.record()));
         }
         if (bootstrapCheck.record().quorumSystem().equals(BootstrapConfig.ZONES)) {
             execution.levels().raise("The bootstrap configuration", FeatureLevels.ZONES);
         }
         forgetRefusal();
         Durable durable = replay.finish();
-        if (origin != null && !journal.isConfirmed() && isFounder(settings.node())) {
+        if (origin != null && !journal.isConfirmed() && isInitialMember(settings.node())) {
             checkRestored(origin, begin.slot(), durable.executed());
         }
         checkRepairable(durable, journal, begin.slot() < trimmedUpTo);
@@ -139,8 +140,8 @@ public final class StorageRecovery {
         if (journal.damagedUpTo() >= 0) {
             distrustRetainedVotes(begin.slot(), journalMetadata);
         }
-        vouchFor(begin.slot(), journalMetadata);
-        long lifeId = lifeId(time);
+        markChosen(begin.slot(), journalMetadata);
+        long incarnationId = incarnationId(time);
         LOG.info(
                 "node {} opened storage {} (boot count {}{}): started after slot {}, executed up to slot"
                         + " {}, {} entries not yet executed, in {} ms",
@@ -151,15 +152,15 @@ public final class StorageRecovery {
                 begin.slot(),
                 durable.executed(),
                 durable.entries().size(),
-                (System.nanoTime() - begun) / 1_000_000);
+                (System.nanoTime() - startNanos) / 1_000_000);
         NodeIdentity identity = NodeIdentity.of(
                         settings.node(),
                         bootstrapCheck.record(),
                         bootstrapCheck.encoded(),
                         opened.storageId(),
                         opened.bootCount(),
-                        lifeId)
-                .restartedAt(restartPoint(journal, opened, lifeId))
+                        incarnationId)
+                .restartedAt(restartPoint(journal, opened, incarnationId))
                 .reading(BootstrapCheck.levels(settings, bootstrapCheck.record()))
                 .at(
                         start.address(),
@@ -177,8 +178,8 @@ public final class StorageRecovery {
                 identity, durable, replay.lost(), journalMetadata, initialSnapshotState, journal.isConfirmed());
     }
 
-    private boolean isFounder(int node) {
-        return founded.record().members().stream().anyMatch(founder -> founder.node() == node);
+    private boolean isInitialMember(int node) {
+        return initialBootstrap.record().members().stream().anyMatch(member -> member.node() == node);
     }
 
     /**
@@ -187,11 +188,11 @@ public final class StorageRecovery {
      * hold all of that history and no later slot of the previous cluster. In the messages, {@code origin.text()}
      * supplies a phrase such as "restored from cluster X up to slot N".
      */
-    private void checkRestored(BootstrapConfig.Origin origin, long begun, long executed) throws StorageException {
-        if (begun > origin.slot()) {
+    private void checkRestored(BootstrapConfig.Origin origin, long startSlot, long executed) throws StorageException {
+        if (startSlot > origin.slot()) {
             throw new StorageException(
                     StorageException.Code.FOREIGN,
-                    "the state machine's own store holds slot " + begun + ", but the directory of node "
+                    "the state machine's own store holds slot " + startSlot + ", but the directory of node "
                             + settings.node() + " was " + origin.text()
                             + ": the store belongs to the previous cluster. Start with an empty store; the directory"
                             + " contains the complete state",
@@ -351,10 +352,11 @@ public final class StorageRecovery {
      * directory. This method therefore does not discard the storage ids. It marks them as belonging to the old cluster
      * id.
      */
-    private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
+    private void replaceBootstrapConfig(BootstrapCheck corrected, JournalMetadata journalMetadata)
+            throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
             if (peer.cluster() == 0) {
-                PeerStorageRecord named = peer.in(founded.cluster());
+                PeerStorageRecord named = peer.in(initialBootstrap.cluster());
                 records.append(named, Ballot.ZERO);
                 journalMetadata.note(named);
             }
@@ -364,7 +366,7 @@ public final class StorageRecovery {
         LOG.info(
                 "node {} has never voted, so its bootstrap configuration is replaced: {}",
                 settings.node(),
-                BootstrapCheck.differences(founded.record(), "at bootstrap", corrected.record(), "now"));
+                BootstrapCheck.differences(initialBootstrap.record(), "at bootstrap", corrected.record(), "now"));
     }
 
     /**
@@ -375,8 +377,8 @@ public final class StorageRecovery {
      */
     private void checkRepairable(Durable durable, JournalAtStart journal, boolean lacksSnapshot)
             throws StorageException {
-        boolean isWhole = !durable.isRebuilding() && durable.unknown().isEmpty();
-        if (isWhole) {
+        boolean isComplete = !durable.isRebuilding() && durable.unknown().isEmpty();
+        if (isComplete) {
             return;
         }
         String what = durable.isRebuilding()
@@ -441,8 +443,8 @@ public final class StorageRecovery {
      * state machine's own store holds the effect of a chosen value, but the journal still holds this node's vote for
      * another value.
      */
-    private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
-        if (journalMetadata.vouchesFor(slot)
+    private void markChosen(long slot, JournalMetadata journalMetadata) throws StorageException {
+        if (journalMetadata.marksChosen(slot)
                 || (isAlone() && execution.members().now().version() == 0)) {
             return; // a node that was always the only member has voted only for chosen values
         }
@@ -480,7 +482,7 @@ public final class StorageRecovery {
      * Derives an id for this run from the wall clock and the monotonic clock. No two runs start at the same readings of
      * both clocks, even if one of them uses a copy of the data directory.
      */
-    private static long lifeId(TimeSource time) {
+    private static long incarnationId(TimeSource time) {
         return new SplittableRandom(time.currentTimeMillis() * 1_000_003 ^ time.nanoTime()).nextLong() | 1;
     }
 }

@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -90,7 +90,7 @@ final class StoreCheck {
         // cluster. The library keeps its own entries, such as sessions, in the store. If a store reports a slot but
         // contains none of these entries, the application assigned that slot itself. Such data does not come from
         // another cluster's log.
-        this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
+        this.mayBootstrap = isOnlyInitialMember(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != bootstrapCheck.cluster())) {
             throw foreign("was used with another data directory or by another group: it belongs to storage "
@@ -100,7 +100,7 @@ final class StoreCheck {
         } else if (kind == Kind.EXISTING_DATA && !mayBootstrap) {
             throw existingData("this node does not bootstrap a new cluster alone");
         } else if (kind == Kind.EXISTING_DATA && hasLog) {
-            throw logHasBegun();
+            throw logNotEmpty();
         }
     }
 
@@ -113,10 +113,10 @@ final class StoreCheck {
         }
     }
 
-    private boolean isOnlyFounder(BootstrapConfig founding) {
-        return founding.origin() == null
-                && founding.members().size() == 1
-                && founding.members().get(0).node() == settings.node();
+    private boolean isOnlyInitialMember(BootstrapConfig bootstrapConfig) {
+        return bootstrapConfig.origin() == null
+                && bootstrapConfig.members().size() == 1
+                && bootstrapConfig.members().get(0).node() == settings.node();
     }
 
     /** {@return the last slot that the store holds; existing data counts as the effect of slot 1} */
@@ -154,7 +154,7 @@ final class StoreCheck {
         }
         hasLog |= chosenUpTo > 0 || installed > 0;
         if (kind == Kind.EXISTING_DATA && (hasFirstSlot || installed > 1)) {
-            throw logHasBegun();
+            throw logNotEmpty();
         } else if (kind == Kind.UNBOUND && !isDamaged && (storeMillis < chosenMillis || isNewerThanLog())) {
             throw foreign("holds slot " + storeSlot + " with other commands than the log in this directory");
         }
@@ -212,7 +212,7 @@ final class StoreCheck {
                 null);
     }
 
-    private StorageException logHasBegun() {
+    private StorageException logNotEmpty() {
         return existingData(settings.storage() + " already holds a log");
     }
 

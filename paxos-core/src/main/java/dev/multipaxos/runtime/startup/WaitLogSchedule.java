@@ -12,20 +12,20 @@ final class WaitLogSchedule {
     private static final long SAME_REASON_NANOS = 60_000_000_000L;
     private static final long GRACE_NANOS = 60_000_000_000L;
 
-    private final long begunNanos;
+    private final long startNanos;
     private long loggedNanos;
     private String logged = "";
     private Level loggedLevel = Level.INFO;
 
     WaitLogSchedule(long nowNanos) {
-        this.begunNanos = nowNanos;
+        this.startNanos = nowNanos;
         this.loggedNanos = nowNanos;
     }
 
     /** {@return the level at which to log the reason now; null if no line is due} */
     @Nullable
     Level due(String reason, long nowNanos) {
-        Level level = nowNanos - begunNanos < GRACE_NANOS ? Level.INFO : Level.WARN;
+        Level level = nowNanos - startNanos < GRACE_NANOS ? Level.INFO : Level.WARN;
         long intervalNanos = reason.equals(logged) ? SAME_REASON_NANOS : NEW_REASON_NANOS;
         if (level == loggedLevel && nowNanos - loggedNanos < intervalNanos) {
             return null;

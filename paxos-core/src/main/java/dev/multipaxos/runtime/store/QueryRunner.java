@@ -63,12 +63,12 @@ public final class QueryRunner {
     /**
      * Opens a view and queues its query. Apply thread only.
      *
-     * @param mayAnswer returns whether the leader's lease, if the read relies on one, is still held. It is called right
+     * @param mayRespond returns whether the leader's lease, if the read relies on one, is still held. It is called right
      *     after the view is opened. The view never changes, so it does no harm if the lease expires while the query
      *     runs
      * @return false if the read must be retried
      */
-    public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayAnswer, Receiver<T> receiver) {
+    public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayRespond, Receiver<T> receiver) {
         ViewQuery<T> query;
         try {
             query = open.get();
@@ -76,7 +76,7 @@ public final class QueryRunner {
             fail(receiver, thrown);
             return true;
         }
-        if (!mayAnswer.getAsBoolean() || !lifecycle.enter()) {
+        if (!mayRespond.getAsBoolean() || !lifecycle.enter()) {
             query.close();
             return false;
         }
@@ -122,10 +122,10 @@ public final class QueryRunner {
     }
 
     private void work() {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (Pending<?> next = nextOrEnd(); next != null; next = nextOrEnd()) {
             run(next);
-            if (System.nanoTime() - begun > SHARE_NANOS) {
+            if (System.nanoTime() - startNanos > SHARE_NANOS) {
                 threads.execute(this::work);
                 return;
             }

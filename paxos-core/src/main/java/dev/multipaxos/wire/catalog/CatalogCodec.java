@@ -5,8 +5,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
 import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
@@ -98,11 +98,11 @@ public final class CatalogCodec {
         return Bytes.wrap(proto.build().toByteArray());
     }
 
-    public static Bytes encode(Answer answer) {
-        return Bytes.wrap(HostProto.CatalogAnswer.newBuilder()
-                .setNumber(answer.number())
-                .setRefusal(answer.refusal())
-                .setPassing(answer.passing())
+    public static Bytes encode(CatalogResult result) {
+        return Bytes.wrap(HostProto.CatalogResult.newBuilder()
+                .setNumber(result.number())
+                .setRefusal(result.refusal())
+                .setPassing(result.passing())
                 .build()
                 .toByteArray());
     }
@@ -150,11 +150,11 @@ public final class CatalogCodec {
     }
 
     /** Decodes a response from untrusted bytes. */
-    public static Answer decodeAnswer(Bytes bytes) throws WireException {
+    public static CatalogResult decodeResult(Bytes bytes) throws WireException {
         try {
-            HostProto.CatalogAnswer proto = HeaderFields.parser(HostProto.CatalogAnswer.parser())
+            HostProto.CatalogResult proto = HeaderFields.parser(HostProto.CatalogResult.parser())
                     .parseFrom(bytes.array(), bytes.offset(), bytes.length());
-            return new Answer(proto.getNumber(), proto.getRefusal(), proto.getPassing());
+            return new CatalogResult(proto.getNumber(), proto.getRefusal(), proto.getPassing());
         } catch (IOException e) {
             throw HeaderFields.invalid("answer of the catalog", e);
         }
@@ -230,7 +230,7 @@ public final class CatalogCodec {
                 .setId(group.id())
                 .setType(group.type())
                 .setName(group.name())
-                .addAllFounders(group.founders())
+                .addAllInitialMembers(group.initialMembers())
                 .setPreferred(group.preferred())
                 .setEnding(group.ending());
         for (GroupEntry.Placement placement : group.placements()) {
@@ -306,7 +306,7 @@ public final class CatalogCodec {
                 group.getId(),
                 group.getType().intern(),
                 group.getName(),
-                group.getFoundersList(),
+                group.getInitialMembersList(),
                 group.getPlacementsList().stream()
                         .map(one -> new GroupEntry.Placement(one.getMember(), one.getNumber(), one.getLeaving()))
                         .toList(),

@@ -87,18 +87,18 @@ public sealed interface CatalogCommand {
      * @param refusal why the command was rejected; empty on success
      * @param passing whether the rejection is transient, so that a retry may soon succeed
      */
-    record Answer(int number, String refusal, boolean passing) {
+    record CatalogResult(int number, String refusal, boolean passing) {
 
-        public static Answer done(int number) {
-            return new Answer(number, "", false);
+        public static CatalogResult done(int number) {
+            return new CatalogResult(number, "", false);
         }
 
-        public static Answer refused(String why) {
-            return new Answer(0, why, false);
+        public static CatalogResult refused(String why) {
+            return new CatalogResult(0, why, false);
         }
 
-        public static Answer notYet(String why) {
-            return new Answer(0, why, true);
+        public static CatalogResult notYet(String why) {
+            return new CatalogResult(0, why, true);
         }
     }
 }

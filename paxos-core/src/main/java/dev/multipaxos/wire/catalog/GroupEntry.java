@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the group id, which is never reused
  * @param type the name of the group's type
  * @param name the group's name
- * @param founders the hosts on which the group was created, ascending. They determine the group's bootstrap
+ * @param initialMembers the hosts on which the group was created, ascending. They determine the group's bootstrap
  *     configuration, but not its current size
  * @param placements the group's replicas, oldest first
  * @param preferred the preferred leader's host; 0 if there is no preference
@@ -26,7 +26,7 @@ public record GroupEntry(
         int id,
         String type,
         String name,
-        List<Integer> founders,
+        List<Integer> initialMembers,
         List<Placement> placements,
         int preferred,
         boolean ending,
@@ -114,7 +114,7 @@ public record GroupEntry(
     }
 
     public GroupEntry {
-        founders = List.copyOf(founders);
+        initialMembers = List.copyOf(initialMembers);
         placements = List.copyOf(placements);
     }
 
@@ -123,7 +123,7 @@ public record GroupEntry(
             int id,
             String type,
             String name,
-            List<Integer> founders,
+            List<Integer> initialMembers,
             List<Placement> placements,
             int preferred,
             boolean ending) {
@@ -131,13 +131,13 @@ public record GroupEntry(
                 id,
                 type,
                 name,
-                founders,
+                initialMembers,
                 placements,
                 preferred,
                 ending,
-                founders.size(),
+                initialMembers.size(),
                 placements.stream().mapToInt(Placement::moves).max().orElse(0),
-                impliedChange(founders.size(), placements, ending),
+                impliedChange(initialMembers.size(), placements, ending),
                 Seed.NONE);
     }
 
@@ -159,16 +159,18 @@ public record GroupEntry(
     }
 
     /** {@return the entry of a new group} */
-    public static GroupEntry founded(int id, String type, String name, List<Integer> hosts, int replicas) {
-        List<Integer> founders = hosts.stream().sorted().toList();
-        List<Placement> placements =
-                founders.stream().map(host -> new Placement(host, id, false)).toList();
-        return new GroupEntry(id, type, name, founders, placements, 0, false, replicas, 0, Change.NONE, Seed.NONE);
+    public static GroupEntry bootstrapped(int id, String type, String name, List<Integer> hosts, int replicas) {
+        List<Integer> initialMembers = hosts.stream().sorted().toList();
+        List<Placement> placements = initialMembers.stream()
+                .map(host -> new Placement(host, id, false))
+                .toList();
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, 0, false, replicas, 0, Change.NONE, Seed.NONE);
     }
 
     /** {@return a copy without the information that format 1 cannot store} */
     public GroupEntry inFirstFormat() {
-        return new GroupEntry(id, type, name, founders, placements, preferred, ending);
+        return new GroupEntry(id, type, name, initialMembers, placements, preferred, ending);
     }
 
     /**
@@ -200,7 +202,7 @@ public record GroupEntry(
 
     /** {@return the hosts of the placements that remain after the change in progress, in ascending order} */
     public List<Integer> hosts() {
-        return !ending && moves == 0 ? founders : hostsOf(staying());
+        return !ending && moves == 0 ? initialMembers : hostsOf(staying());
     }
 
     /** {@return the hosts that receive a new replica in the change in progress, in ascending order} */
@@ -276,36 +278,38 @@ public record GroupEntry(
                         change.formerReplicas(),
                         Math.min(change.smallest(), hosts.size()))
                 : new Change(number, before, replicas, hosts.size());
-        return new GroupEntry(id, type, name, founders, all, leader, ending, replicas, moves + 1, amended, seed);
+        return new GroupEntry(id, type, name, initialMembers, all, leader, ending, replicas, moves + 1, amended, seed);
     }
 
     /** {@return a copy in which the change in progress is complete} */
     public GroupEntry settled() {
         return new GroupEntry(
-                id, type, name, founders, staying(), preferred, ending, replicas, moves, Change.NONE, seed);
+                id, type, name, initialMembers, staying(), preferred, ending, replicas, moves, Change.NONE, seed);
     }
 
     public GroupEntry seeded(Seed with) {
-        return new GroupEntry(id, type, name, founders, placements, preferred, ending, replicas, moves, change, with);
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, preferred, ending, replicas, moves, change, with);
     }
 
     public GroupEntry wanting(int count) {
-        return new GroupEntry(id, type, name, founders, placements, preferred, ending, count, moves, change, seed);
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, preferred, ending, count, moves, change, seed);
     }
 
     public GroupEntry preferring(int host) {
-        return new GroupEntry(id, type, name, founders, placements, host, ending, replicas, moves, change, seed);
+        return new GroupEntry(id, type, name, initialMembers, placements, host, ending, replicas, moves, change, seed);
     }
 
     public GroupEntry asEnding() {
         Change last = ending || isMoving() ? change : new Change(0, List.of(), 0, placements.size());
-        return new GroupEntry(id, type, name, founders, placements, preferred, true, replicas, moves, last, seed);
+        return new GroupEntry(id, type, name, initialMembers, placements, preferred, true, replicas, moves, last, seed);
     }
 
     /** {@return a copy without the placements on a host} */
     public GroupEntry endedOn(int host) {
         List<Placement> left =
                 placements.stream().filter(one -> one.host() != host).toList();
-        return new GroupEntry(id, type, name, founders, left, preferred, ending, replicas, moves, change, seed);
+        return new GroupEntry(id, type, name, initialMembers, left, preferred, ending, replicas, moves, change, seed);
     }
 }

@@ -25,25 +25,31 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      * The identity and health of the sending host.
      *
      * @param storageId the id of the host's data directory
-     * @param life the host's boot count, which increases each time its data directory is opened
+     * @param bootCount the host's boot count, which increases each time its data directory is opened
      * @param position the position up to which the host's journal is durable
      * @param number the sequence number of this heartbeat since the host started
-     * @param inTouch the hosts with which the sender exchanges heartbeats in both directions, ascending
+     * @param reachable the hosts with which the sender exchanges heartbeats in both directions, ascending
      * @param load the sender's load from the groups that it leads, which the hosts use to balance leadership
-     * @param able whether the sender's disk is healthy enough for the sender to lead groups
+     * @param canLead whether the sender's disk is healthy enough for the sender to lead groups
      */
     public record Sender(
-            long storageId, long life, long position, long number, List<Integer> inTouch, long load, boolean able) {}
+            long storageId,
+            long bootCount,
+            long position,
+            long number,
+            List<Integer> reachable,
+            long load,
+            boolean canLead) {}
 
     /**
      * Acknowledges the heartbeats and claims that the sender has received from the other host.
      *
-     * @param life the boot count in the other host's last heartbeat; 0 if no heartbeat arrived recently
+     * @param bootCount the boot count in the other host's last heartbeat; 0 if no heartbeat arrived recently
      * @param number the sequence number of that heartbeat
      * @param claims a claim number; the sender has received all claims up to this number
      * @param lacksClaims whether the sender knows that it is missing later claims
      */
-    public record Heard(long life, long number, long claims, boolean lacksClaims) {}
+    public record Heard(long bootCount, long number, long claims, boolean lacksClaims) {}
 
     /**
      * The claims with numbers above {@code from} and up to {@code to}, except those that later claims have replaced. A
@@ -71,7 +77,7 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      */
     public static final Bytes HEAD = Bytes.wrap(new byte[1]);
 
-    private static final Parser<HostProto.HostBeat> PARSER = HeaderFields.parser(HostProto.HostBeat.parser());
+    private static final Parser<HostProto.HostHeartbeat> PARSER = HeaderFields.parser(HostProto.HostHeartbeat.parser());
     private static final int NUMBERS_OF_A_CLAIM = 4;
 
     /** {@return whether a frame is a host heartbeat} */
@@ -81,15 +87,15 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
 
     /** {@return the second part of the frame} */
     public Bytes body() {
-        HostProto.HostBeat.Builder proto = HostProto.HostBeat.newBuilder()
+        HostProto.HostHeartbeat.Builder proto = HostProto.HostHeartbeat.newBuilder()
                 .setStorageId(sender.storageId())
-                .setLife(sender.life())
+                .setBootCount(sender.bootCount())
                 .setPosition(sender.position())
                 .setNumber(sender.number())
-                .addAllInTouch(sender.inTouch())
+                .addAllReachable(sender.reachable())
                 .setLoad(sender.load())
-                .setAble(sender.able())
-                .setHeardLife(heard.life())
+                .setCanLead(sender.canLead())
+                .setHeardBootCount(heard.bootCount())
                 .setHeardNumber(heard.number())
                 .setHeardClaims(heard.claims())
                 .setLacksClaims(heard.lacksClaims())
@@ -112,18 +118,18 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      */
     public static HostHeartbeat decode(Bytes frame) throws WireException {
         try {
-            HostProto.HostBeat proto = PARSER.parseFrom(frame.array(), frame.offset() + 1, frame.length() - 1);
+            HostProto.HostHeartbeat proto = PARSER.parseFrom(frame.array(), frame.offset() + 1, frame.length() - 1);
             return new HostHeartbeat(
                     new Sender(
                             proto.getStorageId(),
-                            proto.getLife(),
+                            proto.getBootCount(),
                             proto.getPosition(),
                             proto.getNumber(),
-                            List.copyOf(proto.getInTouchList()),
+                            List.copyOf(proto.getReachableList()),
                             proto.getLoad(),
-                            proto.getAble()),
+                            proto.getCanLead()),
                     new Heard(
-                            proto.getHeardLife(),
+                            proto.getHeardBootCount(),
                             proto.getHeardNumber(),
                             proto.getHeardClaims(),
                             proto.getLacksClaims()),
@@ -133,7 +139,7 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
         }
     }
 
-    private static List<Claim> claimsOf(HostProto.HostBeat proto) throws WireException {
+    private static List<Claim> claimsOf(HostProto.HostHeartbeat proto) throws WireException {
         if (proto.getClaimsCount() % NUMBERS_OF_A_CLAIM != 0) {
             throw HeaderFields.bad("a host heartbeat with an incomplete claim");
         }

@@ -19,7 +19,7 @@ import dev.multipaxos.wire.Values;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
-import dev.multipaxos.wire.peer.DecodedHeader;
+import dev.multipaxos.wire.peer.OutgoingHeader;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import dev.multipaxos.wire.proto.MembersProto;
@@ -47,7 +47,8 @@ public final class ClientCodec {
     private static final Parser<MembersProto.Describe> DESCRIBE = HeaderFields.parser(MembersProto.Describe.parser());
     private static final Parser<MembersProto.Description> DESCRIPTION =
             HeaderFields.parser(MembersProto.Description.parser());
-    private static final Parser<MembersProto.Wish> WISH = HeaderFields.parser(MembersProto.Wish.parser());
+    private static final Parser<MembersProto.ChangeRequest> CHANGE_REQUEST =
+            HeaderFields.parser(MembersProto.ChangeRequest.parser());
     private static final Parser<MembersProto.Progress> PROGRESS = HeaderFields.parser(MembersProto.Progress.parser());
 
     private ClientCodec() {}
@@ -66,7 +67,7 @@ public final class ClientCodec {
     }
 
     /** Encodes an instance of a generated Protocol Buffers class as a length-prefixed head. */
-    static Bytes head(DecodedHeader content) {
+    static Bytes head(OutgoingHeader content) {
         HeaderWriter out = new HeaderWriter();
         content.writeTo(out);
         return out.finish();
@@ -108,8 +109,8 @@ public final class ClientCodec {
                     .toList());
         } else if (message instanceof ClientMessage.QueryResult result) {
             return result.payload();
-        } else if (message instanceof ClientMessage.Operated answer) {
-            return answer.body();
+        } else if (message instanceof ClientMessage.AdminResponse response) {
+            return response.body();
         } else if (message instanceof ClientMessage.Routed routed) {
             return routed.frame();
         } else if (message instanceof ClientMessage.HostRequest request) {
@@ -153,9 +154,9 @@ public final class ClientCodec {
         }
     }
 
-    private static DecodedHeader of(ClientMessage message) {
+    private static OutgoingHeader of(ClientMessage message) {
         if (message instanceof ClientMessage.Submit submit) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     ClientHead.SUBMIT_FIELD_NUMBER,
                     ClientProto.Submit.newBuilder()
                             .setId(submit.id())
@@ -165,7 +166,7 @@ public final class ClientCodec {
                             .setPriority(submit.isPriority())
                             .build());
         } else if (message instanceof ClientMessage.Query query) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     ClientHead.QUERY_FIELD_NUMBER,
                     (query.isFeed()
                                     ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query()))
@@ -180,7 +181,7 @@ public final class ClientCodec {
                             .setKnown(query.known())
                             .build());
         } else if (message instanceof ClientMessage.QueryResult result) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     ClientHead.QUERY_RESULT_FIELD_NUMBER,
                     ClientProto.QueryResult.newBuilder()
                             .setId(result.id())
@@ -189,17 +190,17 @@ public final class ClientCodec {
                             .setSlot(result.slot())
                             .build());
         } else if (message instanceof ClientMessage.NotLeader refusal) {
-            return new DecodedHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
-        } else if (message instanceof ClientMessage.Operate asked) {
-            return OperatorFields.of(asked);
-        } else if (message instanceof ClientMessage.Operated answer) {
-            return OperatorFields.of(answer);
+            return new OutgoingHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
+        } else if (message instanceof ClientMessage.AdminRequest adminRequest) {
+            return OperatorFields.of(adminRequest);
+        } else if (message instanceof ClientMessage.AdminResponse response) {
+            return OperatorFields.of(response);
         } else if (message instanceof ClientMessage.Routed routed) {
             return RoutingFields.routed(routed.group(), routed.frame().length());
-        } else if (message instanceof ClientMessage.Locate question) {
-            return RoutingFields.of(question);
-        } else if (message instanceof ClientMessage.Located answer) {
-            return RoutingFields.of(answer);
+        } else if (message instanceof ClientMessage.Locate locate) {
+            return RoutingFields.of(locate);
+        } else if (message instanceof ClientMessage.Located response) {
+            return RoutingFields.of(response);
         } else if (message instanceof ClientMessage.Named named) {
             return RoutingFields.of(named);
         } else if (message instanceof ClientMessage.Unrouted unrouted) {
@@ -210,30 +211,31 @@ public final class ClientCodec {
         return ofMembers(message);
     }
 
-    private static DecodedHeader ofMembers(ClientMessage message) {
+    private static OutgoingHeader ofMembers(ClientMessage message) {
         if (message instanceof ClientMessage.Discover request) {
             return DiscoveryFields.of(request);
         } else if (message instanceof ClientMessage.Discovered discovered) {
             return DiscoveryFields.of(discovered.response());
-        } else if (message instanceof ClientMessage.Describe question) {
-            return new DecodedHeader(
+        } else if (message instanceof ClientMessage.Describe describe) {
+            return new OutgoingHeader(
                     ClientHead.DESCRIBE_FIELD_NUMBER,
-                    MembersProto.Describe.newBuilder().setId(question.id()).build());
-        } else if (message instanceof ClientMessage.Description answer) {
+                    MembersProto.Describe.newBuilder().setId(describe.id()).build());
+        } else if (message instanceof ClientMessage.Description response) {
             MembersProto.Description.Builder proto = MembersProto.Description.newBuilder()
-                    .setId(answer.id())
-                    .setFoundingRecord(wrapped(answer.foundingRecord()))
-                    .setNode(answer.node())
-                    .setLeader(answer.leader())
-                    .setInstanceId(answer.instanceId())
-                    .setStale(answer.stale())
-                    .setRegister(wrapped(RegisterCodec.encode(answer.register())));
-            answer.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
-            return new DecodedHeader(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
+                    .setId(response.id())
+                    .setBootstrapRecord(wrapped(response.bootstrapRecord()))
+                    .setNode(response.node())
+                    .setLeader(response.leader())
+                    .setInstanceId(response.instanceId())
+                    .setStale(response.stale())
+                    .setRegister(wrapped(RegisterCodec.encode(response.register())));
+            response.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
+            return new OutgoingHeader(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
         } else if (message instanceof ClientMessage.ChangeMembers change) {
-            return new DecodedHeader(ClientHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
+            return new OutgoingHeader(
+                    ClientHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
         } else if (message instanceof ClientMessage.ChangeProgress change) {
-            return new DecodedHeader(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+            return new OutgoingHeader(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
         }
         throw new IllegalStateException("no encoding for " + message.getClass());
     }
@@ -306,11 +308,11 @@ public final class ClientCodec {
             case ClientHead.HOST_REQUEST_FIELD_NUMBER -> {
                 return RoutingFields.readHostRequest(in, body);
             }
-            case ClientHead.OPERATE_FIELD_NUMBER -> {
-                return OperatorFields.readOperate(in);
+            case ClientHead.ADMIN_REQUEST_FIELD_NUMBER -> {
+                return OperatorFields.readRequest(in);
             }
-            case ClientHead.OPERATED_FIELD_NUMBER -> {
-                return OperatorFields.readOperated(in, body);
+            case ClientHead.ADMIN_RESPONSE_FIELD_NUMBER -> {
+                return OperatorFields.readResponse(in, body);
             }
             default -> {
                 return readOfMembers(kind, in);
@@ -341,19 +343,20 @@ public final class ClientCodec {
                 return new ClientMessage.Discovered(DiscoveryFields.readResponse(in));
             }
             case ClientHead.DESCRIPTION_FIELD_NUMBER -> {
-                MembersProto.Description answer = HeaderFields.readMessage(in, DESCRIPTION);
+                MembersProto.Description response = HeaderFields.readMessage(in, DESCRIPTION);
                 return new ClientMessage.Description(
-                        answer.getId(),
-                        Bytes.wrap(answer.getFoundingRecord().toByteArray()),
-                        HeaderFields.node("the responding member", answer.getNode()),
-                        RegisterCodec.decode(Bytes.wrap(answer.getRegister().toByteArray())),
-                        RegisterCodec.contacts(answer.getContactsList()),
-                        (int) HeaderFields.notNegative("the leader's id", answer.getLeader()),
-                        answer.getInstanceId(),
-                        answer.getStale());
+                        response.getId(),
+                        Bytes.wrap(response.getBootstrapRecord().toByteArray()),
+                        HeaderFields.node("the responding member", response.getNode()),
+                        RegisterCodec.decode(Bytes.wrap(response.getRegister().toByteArray())),
+                        RegisterCodec.contacts(response.getContactsList()),
+                        (int) HeaderFields.notNegative("the leader's id", response.getLeader()),
+                        response.getInstanceId(),
+                        response.getStale());
             }
-            case ClientHead.WISH_FIELD_NUMBER -> {
-                return new ClientMessage.ChangeMembers(RegisterCodec.changeRequest(HeaderFields.readMessage(in, WISH)));
+            case ClientHead.CHANGE_REQUEST_FIELD_NUMBER -> {
+                return new ClientMessage.ChangeMembers(
+                        RegisterCodec.changeRequest(HeaderFields.readMessage(in, CHANGE_REQUEST)));
             }
             case ClientHead.PROGRESS_FIELD_NUMBER -> {
                 return new ClientMessage.ChangeProgress(RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
@@ -412,7 +415,7 @@ public final class ClientCodec {
                 case ClientProto.NotLeader.ID_FIELD_NUMBER << 3 | VARINT -> id = in.readInt64();
                 case ClientProto.NotLeader.LEADER_FIELD_NUMBER << 3 | VARINT -> leader = in.readInt32();
                 case ClientProto.NotLeader.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> {
-                    BootstrapConfig.Founder member = Values.readAddress(in);
+                    BootstrapConfig.InitialMember member = Values.readAddress(in);
                     members.put(member.node(), member.address());
                     if (members.size() > Configuration.MEMBERS_MAX) {
                         throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " members");

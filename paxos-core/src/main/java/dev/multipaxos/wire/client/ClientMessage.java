@@ -190,7 +190,7 @@ public sealed interface ClientMessage {
      * The response to {@link Describe}.
      *
      * @param id the request id
-     * @param foundingRecord the cluster's encoded bootstrap configuration
+     * @param bootstrapRecord the cluster's encoded bootstrap configuration
      * @param node the id of the responding node
      * @param register the membership state as of the last slot that the member has applied
      * @param contacts the addresses of the nodes
@@ -200,7 +200,7 @@ public sealed interface ClientMessage {
      */
     record Description(
             long id,
-            Bytes foundingRecord,
+            Bytes bootstrapRecord,
             int node,
             Register register,
             List<Contact> contacts,
@@ -215,13 +215,13 @@ public sealed interface ClientMessage {
 
         /** Creates a response like those of library versions that report neither an instance id nor staleness. */
         public Description(
-                long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts, int leader) {
-            this(id, foundingRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
+                long id, Bytes bootstrapRecord, int node, Register register, List<Contact> contacts, int leader) {
+            this(id, bootstrapRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
         }
 
         /** Creates a response that reports no leader. */
-        public Description(long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts) {
-            this(id, foundingRecord, node, register, contacts, 0);
+        public Description(long id, Bytes bootstrapRecord, int node, Register register, List<Contact> contacts) {
+            this(id, bootstrapRecord, node, register, contacts, 0);
         }
 
         /** {@return the slot of the last membership change known to the member, or 0 for the initial membership} */
@@ -318,7 +318,7 @@ public sealed interface ClientMessage {
         /** Return the member's status. */
         STATUS,
         /** Transfer leadership. */
-        HAND_OVER,
+        TRANSFER_LEADERSHIP,
         /** Ensure that a snapshot includes the given slot, and return the snapshot's identity. */
         SNAPSHOT,
         /** Return a part of a snapshot. */
@@ -353,11 +353,11 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * An admin request. The member responds with {@link Operated}.
+     * An admin request. The member responds with {@link AdminResponse}.
      *
      * @param id the request id, chosen by the sender
      * @param task the operation
-     * @param node for {@code HAND_OVER}, the new leader, or 0 for the most up-to-date member
+     * @param node for {@code TRANSFER_LEADERSHIP}, the new leader, or 0 for the most up-to-date member
      * @param slot for {@code SNAPSHOT}, a slot that the snapshot must include; for {@code SNAPSHOT_PART}, the
      *     snapshot's last slot; for {@code LOG}, the first requested slot
      * @param bytes for {@code SNAPSHOT_PART}, the size of the complete snapshot
@@ -366,43 +366,45 @@ public sealed interface ClientMessage {
      * @param maxBytes for {@code SNAPSHOT_PART} and {@code LOG}, the approximate maximum size of the response
      * @param lease for {@code SNAPSHOT_PART}, {@code LOG} and the tasks of leases
      */
-    record Operate(
+    record AdminRequest(
             long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes, Lease lease)
             implements ClientMessage {
 
         /** Creates a request without a lease. */
-        public Operate(long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes) {
+        public AdminRequest(
+                long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes) {
             this(id, task, node, slot, bytes, checksum, offset, maxBytes, Lease.NONE);
         }
 
         /** Creates a request that needs only a node and a slot. */
-        public Operate(Task task, int node, long slot) {
+        public AdminRequest(Task task, int node, long slot) {
             this(1, task, node, slot, 0, 0, 0, 0);
         }
 
         /** {@return a copy with another request id} */
-        public Operate withId(long other) {
-            return new Operate(other, task, node, slot, bytes, checksum, offset, maxBytes, lease);
+        public AdminRequest withId(long other) {
+            return new AdminRequest(other, task, node, slot, bytes, checksum, offset, maxBytes, lease);
         }
     }
 
     /**
-     * The response to {@link Operate}.
+     * The response to {@link AdminRequest}.
      *
      * @param id the request id
      * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
      *     repeated. {@code OVERLOADED} means that the member is busy. {@code OUTSIDE_WINDOW} means that the log starts
      *     after the requested slot. {@code REFUSED} means that the operator is not authorized
-     * @param slot for {@code HAND_OVER}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
+     * @param slot for {@code TRANSFER_LEADERSHIP}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
      *     {@code LOG}, the last slot whose chosen value the member can provide
      * @param bytes for {@code SNAPSHOT}, the snapshot's size
      * @param checksum for {@code SNAPSHOT}, the snapshot's checksum
      * @param body a status, a part of a snapshot, or a {@link LogPart}; on failure, a human-readable reason
      */
-    record Operated(long id, Status status, long slot, long bytes, int checksum, Bytes body) implements ClientMessage {
+    record AdminResponse(long id, Status status, long slot, long bytes, int checksum, Bytes body)
+            implements ClientMessage {
 
         /** Creates a response that explains why the operation failed or has not finished. */
-        public Operated(long id, Status status, String why) {
+        public AdminResponse(long id, Status status, String why) {
             this(id, status, 0, 0, 0, Bytes.utf8(why));
         }
     }
@@ -443,7 +445,7 @@ public sealed interface ClientMessage {
      * @param hosts the hosts of the group; if the group is being moved, the hosts that it will have after the move
      * @param presence the state of the group on the responding host
      * @param leader the host that leads the group; 0 if the responding host does not know
-     * @param mindsSessions whether the group runs on the responding host and its state machine is notified when a
+     * @param observesSessionEnd whether the group runs on the responding host and its state machine is notified when a
      *     session ends
      * @param denial why the authorizer has denied the lookup; empty if it has not. The response to a denied lookup has
      *     the group id 0, whether or not the group exists
@@ -454,7 +456,7 @@ public sealed interface ClientMessage {
             List<Integer> hosts,
             Presence presence,
             int leader,
-            boolean mindsSessions,
+            boolean observesSessionEnd,
             String denial)
             implements ClientMessage {
         /** Makes an immutable copy of the list. */
@@ -463,8 +465,9 @@ public sealed interface ClientMessage {
         }
 
         /** Creates the response to a lookup that is permitted. */
-        public Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions) {
-            this(id, group, hosts, presence, leader, mindsSessions, "");
+        public Located(
+                long id, int group, List<Integer> hosts, Presence presence, int leader, boolean observesSessionEnd) {
+            this(id, group, hosts, presence, leader, observesSessionEnd, "");
         }
     }
 
@@ -475,7 +478,7 @@ public sealed interface ClientMessage {
      * @param group the group's name
      * @param cluster the cluster id of the group, which a later group with the same name does not share; 0 to accept
      *     any group with this name
-     * @param frame a {@link Describe} or {@link Operate} frame
+     * @param frame a {@link Describe} or {@link AdminRequest} frame
      */
     record Named(String group, long cluster, Bytes frame) implements ClientMessage {}
 
@@ -537,7 +540,7 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * An admin request to a host as a whole. The host responds with {@link Operated}.
+     * An admin request to a host as a whole. The host responds with {@link AdminResponse}.
      *
      * @param id the request id, chosen by the sender
      * @param task the operation, which defines the meaning of the other components

@@ -6,7 +6,7 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.RegisterCodec;
-import dev.multipaxos.wire.peer.DecodedHeader;
+import dev.multipaxos.wire.peer.OutgoingHeader;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.MembersProto;
 import java.io.IOException;
@@ -18,8 +18,8 @@ final class DiscoveryFields {
 
     private DiscoveryFields() {}
 
-    static DecodedHeader of(ClientMessage.Discover request) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ClientMessage.Discover request) {
+        return new OutgoingHeader(
                 ClientProto.ClientHead.DESCRIBE_FIELD_NUMBER,
                 MembersProto.Describe.newBuilder()
                         .setId(1)
@@ -29,7 +29,7 @@ final class DiscoveryFields {
                         .build());
     }
 
-    static DecodedHeader of(DiscoveryResponse response) {
+    static OutgoingHeader of(DiscoveryResponse response) {
         MembersProto.Discovered.Builder proto =
                 MembersProto.Discovered.newBuilder().setCluster(response.cluster());
         if (response instanceof DiscoveryResponse.Empty empty) {
@@ -41,7 +41,8 @@ final class DiscoveryFields {
         } else if (response instanceof DiscoveryResponse.Initialized node) {
             ClientMessage.Description view = node.view();
             proto.setNode(view.node())
-                    .setFoundingRecord(ByteString.copyFrom(view.foundingRecord().toArray()))
+                    .setBootstrapRecord(
+                            ByteString.copyFrom(view.bootstrapRecord().toArray()))
                     .setRegister(ByteString.copyFrom(
                             RegisterCodec.encode(view.register()).toArray()))
                     .setLeader(view.leader())
@@ -55,12 +56,12 @@ final class DiscoveryFields {
                     .setRecentJoins(node.recentJoins());
             view.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
         }
-        return new DecodedHeader(ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER, proto.build());
+        return new OutgoingHeader(ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER, proto.build());
     }
 
     static DiscoveryResponse readResponse(CodedInputStream in) throws IOException {
         MembersProto.Discovered proto = HeaderFields.readMessage(in, RESPONSE);
-        if (proto.getFoundingRecord().isEmpty()) {
+        if (proto.getBootstrapRecord().isEmpty()) {
             return new DiscoveryResponse.Empty(
                     proto.getCluster(),
                     proto.getAddress(),
@@ -71,7 +72,7 @@ final class DiscoveryFields {
         }
         ClientMessage.Description view = new ClientMessage.Description(
                 0,
-                Bytes.wrap(proto.getFoundingRecord().toByteArray()),
+                Bytes.wrap(proto.getBootstrapRecord().toByteArray()),
                 HeaderFields.node("the responding node", proto.getNode()),
                 RegisterCodec.decode(Bytes.wrap(proto.getRegister().toByteArray())),
                 RegisterCodec.contacts(proto.getContactsList()),

@@ -8,7 +8,7 @@ import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
-import dev.multipaxos.wire.peer.DecodedHeader;
+import dev.multipaxos.wire.peer.OutgoingHeader;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
@@ -25,8 +25,8 @@ final class RoutingFields {
 
     private RoutingFields() {}
 
-    static DecodedHeader routed(int group, int frameBytes) {
-        return new DecodedHeader(
+    static OutgoingHeader routed(int group, int frameBytes) {
+        return new OutgoingHeader(
                 ClientHead.ROUTED_FIELD_NUMBER,
                 ClientProto.Routed.newBuilder()
                         .setGroup(group)
@@ -34,31 +34,31 @@ final class RoutingFields {
                         .build());
     }
 
-    static DecodedHeader of(ClientMessage.Locate question) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ClientMessage.Locate request) {
+        return new OutgoingHeader(
                 ClientHead.LOCATE_FIELD_NUMBER,
                 ClientProto.Locate.newBuilder()
-                        .setId(question.id())
-                        .setName(question.name())
+                        .setId(request.id())
+                        .setName(request.name())
                         .build());
     }
 
-    static DecodedHeader of(ClientMessage.Located answer) {
-        ClientProto.Presence presence = switch (answer.presence()) {
+    static OutgoingHeader of(ClientMessage.Located response) {
+        ClientProto.Presence presence = switch (response.presence()) {
             case ABSENT -> ClientProto.Presence.PRESENCE_ABSENT;
             case RUNS -> ClientProto.Presence.PRESENCE_RUNS;
             case STOPPED -> ClientProto.Presence.PRESENCE_STOPPED;
         };
-        return new DecodedHeader(
+        return new OutgoingHeader(
                 ClientHead.LOCATED_FIELD_NUMBER,
                 ClientProto.Located.newBuilder()
-                        .setId(answer.id())
-                        .setGroup(answer.group())
-                        .addAllHosts(answer.hosts())
+                        .setId(response.id())
+                        .setGroup(response.group())
+                        .addAllHosts(response.hosts())
                         .setPresence(presence)
-                        .setLeader(answer.leader())
-                        .setMindsSessions(answer.mindsSessions())
-                        .setDenial(answer.denial())
+                        .setLeader(response.leader())
+                        .setObservesSessionEnd(response.observesSessionEnd())
+                        .setDenial(response.denial())
                         .build());
     }
 
@@ -68,36 +68,36 @@ final class RoutingFields {
     }
 
     static ClientMessage readLocate(CodedInputStream in) throws IOException {
-        ClientProto.Locate question = HeaderFields.readMessage(in, LOCATE);
-        return new ClientMessage.Locate(question.getId(), question.getName());
+        ClientProto.Locate request = HeaderFields.readMessage(in, LOCATE);
+        return new ClientMessage.Locate(request.getId(), request.getName());
     }
 
     static ClientMessage readLocated(CodedInputStream in) throws IOException {
-        ClientProto.Located answer = HeaderFields.readMessage(in, LOCATED);
-        if (answer.getHostsCount() > Configuration.MEMBERS_MAX) {
+        ClientProto.Located response = HeaderFields.readMessage(in, LOCATED);
+        if (response.getHostsCount() > Configuration.MEMBERS_MAX) {
             throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " hosts");
         }
-        for (int host : answer.getHostsList()) {
+        for (int host : response.getHostsList()) {
             HeaderFields.node("a host", host);
         }
-        Presence presence = switch (answer.getPresence()) {
+        Presence presence = switch (response.getPresence()) {
             case PRESENCE_ABSENT -> Presence.ABSENT;
             case PRESENCE_RUNS -> Presence.RUNS;
             case PRESENCE_STOPPED -> Presence.STOPPED;
-            case UNRECOGNIZED -> throw HeaderFields.unknownKind("presence", answer.getPresenceValue());
+            case UNRECOGNIZED -> throw HeaderFields.unknownKind("presence", response.getPresenceValue());
         };
         return new ClientMessage.Located(
-                answer.getId(),
-                (int) HeaderFields.notNegative("a group's id", answer.getGroup()),
-                answer.getHostsList(),
+                response.getId(),
+                (int) HeaderFields.notNegative("a group's id", response.getGroup()),
+                response.getHostsList(),
                 presence,
-                (int) HeaderFields.notNegative("the leader's id", answer.getLeader()),
-                answer.getMindsSessions(),
-                PeerText.oneLine(answer.getDenial()));
+                (int) HeaderFields.notNegative("the leader's id", response.getLeader()),
+                response.getObservesSessionEnd(),
+                PeerText.oneLine(response.getDenial()));
     }
 
-    static DecodedHeader of(ClientMessage.Named named) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ClientMessage.Named named) {
+        return new OutgoingHeader(
                 ClientHead.NAMED_FIELD_NUMBER,
                 ClientProto.Named.newBuilder()
                         .setGroup(named.group())
@@ -111,8 +111,8 @@ final class RoutingFields {
         return new ClientMessage.Named(named.getGroup(), named.getCluster(), body.take(named.getBodyBytes()));
     }
 
-    static DecodedHeader of(ClientMessage.Unrouted unrouted) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ClientMessage.Unrouted unrouted) {
+        return new OutgoingHeader(
                 ClientHead.UNROUTED_FIELD_NUMBER,
                 ClientProto.Unrouted.newBuilder()
                         .setId(unrouted.id())
@@ -131,8 +131,8 @@ final class RoutingFields {
                 unrouted.getId(), unrouted.getUnknown(), unrouted.getReason(), unrouted.getAddressesList());
     }
 
-    static DecodedHeader of(ClientMessage.HostRequest request) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ClientMessage.HostRequest request) {
+        return new OutgoingHeader(
                 ClientHead.HOST_REQUEST_FIELD_NUMBER,
                 ClientProto.HostRequest.newBuilder()
                         .setId(request.id())

@@ -48,7 +48,7 @@ public record LockMetadata(long cluster, long ageNanos, int records) {
     public static List<Bytes> readRecords(SnapshotPart.Header header, InputStream in) throws IOException {
         List<Bytes> records = new ArrayList<>();
         for (int left = decode(header.metadata()).records(); left > 0; left--) {
-            records.add(SnapshotCodec.readAnswer(in).answer());
+            records.add(SnapshotCodec.readResult(in).result());
         }
         return records;
     }

@@ -162,15 +162,15 @@ public sealed interface ControlMessage {
      *
      * @param to the new leader; 0 for the most up-to-date member
      */
-    record HandOver(int to) implements ControlMessage {}
+    record TransferLeadership(int to) implements ControlMessage {}
 
     /**
-     * The response to {@link HandOver} if the leader keeps its leadership.
+     * The response to {@link TransferLeadership} if the leader keeps its leadership.
      *
      * @param to the new leader that the request asked for
      * @param why a human-readable reason
      */
-    record HandOverRefused(int to, String why) implements ControlMessage {}
+    record TransferLeadershipRefused(int to, String why) implements ControlMessage {}
 
     /**
      * Reports whether the sender's disk is too full to accept values. The message is sent whenever this condition
@@ -263,13 +263,13 @@ public sealed interface ControlMessage {
      * @param upTo the last slot of the interval
      * @param program a fingerprint of the application's code; digests with different fingerprints are not compared
      * @param commands the number of commands whose results are hashed; 0 if the digest does not cover results
-     * @param answers the checksum of these results
+     * @param results the checksum of these results
      * @param marks samples of the running checksum, which are used to locate the first result that differs between two
      *     members. Each sample is the last 2 bytes of the checksum. The samples are taken at regular intervals, and
      *     there are at most {@link #MARKS_MAX}
      * @param state the digest of the state after the interval, if the application provides one
      */
-    record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
+    record ReplicaDigest(long upTo, long program, long commands, long results, Bytes marks, OptionalLong state)
             implements ControlMessage {
         /** The maximum number of checksum samples. This many samples fit even into the smallest permitted frame. */
         public static final int MARKS_MAX = 1_024;

@@ -29,22 +29,25 @@ final class ControlMessageFields {
     private static final Parser<PeerProto.ReadIndexReply> READ_INDEX_REPLY =
             HeaderFields.parser(PeerProto.ReadIndexReply.parser());
 
-    private static final Parser<PeerProto.HandOver> HAND_OVER = HeaderFields.parser(PeerProto.HandOver.parser());
-    private static final Parser<PeerProto.HandOverRefused> HAND_OVER_REFUSED =
-            HeaderFields.parser(PeerProto.HandOverRefused.parser());
+    private static final Parser<PeerProto.TransferLeadership> TRANSFER_LEADERSHIP =
+            HeaderFields.parser(PeerProto.TransferLeadership.parser());
+    private static final Parser<PeerProto.TransferLeadershipRefused> TRANSFER_LEADERSHIP_REFUSED =
+            HeaderFields.parser(PeerProto.TransferLeadershipRefused.parser());
     private static final Parser<PeerProto.DiskFull> DISK_FULL = HeaderFields.parser(PeerProto.DiskFull.parser());
-    private static final Parser<PeerProto.CopyDigest> COPY_DIGEST = HeaderFields.parser(PeerProto.CopyDigest.parser());
+    private static final Parser<PeerProto.ReplicaDigest> REPLICA_DIGEST =
+            HeaderFields.parser(PeerProto.ReplicaDigest.parser());
     private static final Parser<PeerProto.PinRequest> PIN_REQUEST = HeaderFields.parser(PeerProto.PinRequest.parser());
     private static final Parser<PeerProto.PinReply> PIN_REPLY = HeaderFields.parser(PeerProto.PinReply.parser());
 
-    private static final Parser<MembersProto.Wish> WISH = HeaderFields.parser(MembersProto.Wish.parser());
+    private static final Parser<MembersProto.ChangeRequest> CHANGE_REQUEST =
+            HeaderFields.parser(MembersProto.ChangeRequest.parser());
     private static final Parser<MembersProto.Progress> PROGRESS = HeaderFields.parser(MembersProto.Progress.parser());
 
     private ControlMessageFields() {}
 
-    static DecodedHeader of(ControlMessage controlMessage) {
+    static OutgoingHeader of(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.Forward forward) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.FORWARD_FIELD_NUMBER,
                     PeerProto.Forward.newBuilder()
                             .setId(forward.id())
@@ -54,7 +57,7 @@ final class ControlMessageFields {
                             .setPriority(forward.isPriority())
                             .build());
         } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.FORWARD_RECEIPT_FIELD_NUMBER,
                     PeerProto.ForwardReceipt.newBuilder()
                             .setId(receipt.id())
@@ -62,7 +65,7 @@ final class ControlMessageFields {
                             .setLastRefused(receipt.lastRefused())
                             .build());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
                     PeerProto.ForwardRefused.newBuilder()
                             .setId(refused.id())
@@ -70,7 +73,7 @@ final class ControlMessageFields {
                             .setLeader(refused.leader())
                             .build());
         } else if (controlMessage instanceof ControlMessage.CommandRefused refused) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
                     PeerProto.ForwardRefused.newBuilder()
                             .setId(-refused.forward())
@@ -78,12 +81,12 @@ final class ControlMessageFields {
                             .setSequence(refused.sequence())
                             .setWhy(refused.why())
                             .build());
-        } else if (controlMessage instanceof ControlMessage.ReadIndex question) {
-            return new DecodedHeader(
+        } else if (controlMessage instanceof ControlMessage.ReadIndex readIndex) {
+            return new OutgoingHeader(
                     PeerHead.READ_INDEX_FIELD_NUMBER,
-                    PeerProto.ReadIndex.newBuilder().setId(question.id()).build());
+                    PeerProto.ReadIndex.newBuilder().setId(readIndex.id()).build());
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.READ_INDEX_REPLY_FIELD_NUMBER,
                     PeerProto.ReadIndexReply.newBuilder()
                             .setId(reply.id())
@@ -91,14 +94,14 @@ final class ControlMessageFields {
                             .setSlot(reply.slot())
                             .setLeader(reply.leader())
                             .build());
-        } else if (controlMessage instanceof ControlMessage.HandOver wanted) {
-            return new DecodedHeader(
-                    PeerHead.HAND_OVER_FIELD_NUMBER,
-                    PeerProto.HandOver.newBuilder().setTo(wanted.to()).build());
-        } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
-            return new DecodedHeader(
-                    PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER,
-                    PeerProto.HandOverRefused.newBuilder()
+        } else if (controlMessage instanceof ControlMessage.TransferLeadership wanted) {
+            return new OutgoingHeader(
+                    PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER,
+                    PeerProto.TransferLeadership.newBuilder().setTo(wanted.to()).build());
+        } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {
+            return new OutgoingHeader(
+                    PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER,
+                    PeerProto.TransferLeadershipRefused.newBuilder()
                             .setTo(refused.to())
                             .setWhy(refused.why())
                             .build());
@@ -110,37 +113,37 @@ final class ControlMessageFields {
             return FitnessFields.of(report);
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
             return LinkFields.of(probe);
-        } else if (controlMessage instanceof ControlMessage.ResponsePending notice) {
-            return LinkFields.of(notice);
+        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
+            return LinkFields.of(pending);
         }
         return ofStorages(controlMessage);
     }
 
-    private static DecodedHeader ofStorages(ControlMessage controlMessage) {
+    private static OutgoingHeader ofStorages(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.DiskFull full) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.DISK_FULL_FIELD_NUMBER,
                     PeerProto.DiskFull.newBuilder()
                             .setWhy(full.why())
                             .setUsableBytes(full.usableBytes())
                             .setLow(full.isLow())
                             .build());
-        } else if (controlMessage instanceof ControlMessage.CopyDigest digest) {
-            return new DecodedHeader(
-                    PeerHead.COPY_DIGEST_FIELD_NUMBER,
-                    PeerProto.CopyDigest.newBuilder()
+        } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
+            return new OutgoingHeader(
+                    PeerHead.REPLICA_DIGEST_FIELD_NUMBER,
+                    PeerProto.ReplicaDigest.newBuilder()
                             .setUpTo(digest.upTo())
                             .setProgram(digest.program())
                             .setCommands(digest.commands())
-                            .setAnswers(digest.answers())
+                            .setResults(digest.results())
                             .setMarks(ByteString.copyFrom(digest.marks().toArray()))
                             .setHasState(digest.state().isPresent())
                             .setState(digest.state().orElse(0))
                             .build());
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            return new DecodedHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
+            return new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
         } else if (controlMessage instanceof ControlMessage.PinReply reply) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.PIN_REPLY_FIELD_NUMBER,
                     PeerProto.PinReply.newBuilder()
                             .setStorageId(reply.storageId())
@@ -149,15 +152,16 @@ final class ControlMessageFields {
         return ofMembers(controlMessage);
     }
 
-    private static DecodedHeader ofMembers(ControlMessage controlMessage) {
+    private static OutgoingHeader ofMembers(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.Addresses addresses) {
             MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
             addresses.contacts().forEach(contact -> known.addContacts(RegisterCodec.toProto(contact)));
-            return new DecodedHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
+            return new OutgoingHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
         } else if (controlMessage instanceof ControlMessage.ChangeMembers change) {
-            return new DecodedHeader(PeerHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
+            return new OutgoingHeader(
+                    PeerHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
         } else if (controlMessage instanceof ControlMessage.ChangeProgress change) {
-            return new DecodedHeader(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+            return new OutgoingHeader(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
         }
         return SnapshotFields.of(controlMessage);
     }
@@ -204,13 +208,14 @@ final class ControlMessageFields {
                         HeaderFields.notNegative("the slot to read after", reply.getSlot()),
                         leader(reply.getLeader()));
             }
-            case PeerHead.HAND_OVER_FIELD_NUMBER -> {
-                return new ControlMessage.HandOver(
-                        leader(HeaderFields.readMessage(in, HAND_OVER).getTo()));
+            case PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER -> {
+                return new ControlMessage.TransferLeadership(
+                        leader(HeaderFields.readMessage(in, TRANSFER_LEADERSHIP).getTo()));
             }
-            case PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER -> {
-                PeerProto.HandOverRefused refused = HeaderFields.readMessage(in, HAND_OVER_REFUSED);
-                return new ControlMessage.HandOverRefused(leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
+            case PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER -> {
+                PeerProto.TransferLeadershipRefused refused = HeaderFields.readMessage(in, TRANSFER_LEADERSHIP_REFUSED);
+                return new ControlMessage.TransferLeadershipRefused(
+                        leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
             }
             case PeerHead.DISK_FULL_FIELD_NUMBER -> {
                 PeerProto.DiskFull full = HeaderFields.readMessage(in, DISK_FULL);
@@ -219,8 +224,8 @@ final class ControlMessageFields {
                         HeaderFields.notNegative("the free space", full.getUsableBytes()),
                         full.getLow());
             }
-            case PeerHead.COPY_DIGEST_FIELD_NUMBER -> {
-                return digest(HeaderFields.readMessage(in, COPY_DIGEST));
+            case PeerHead.REPLICA_DIGEST_FIELD_NUMBER -> {
+                return digest(HeaderFields.readMessage(in, REPLICA_DIGEST));
             }
             case PeerHead.PIN_REQUEST_FIELD_NUMBER -> {
                 HeaderFields.readMessage(in, PIN_REQUEST);
@@ -236,9 +241,9 @@ final class ControlMessageFields {
                 HeaderFields.endMessage(in, outer);
                 return addresses;
             }
-            case PeerHead.WISH_FIELD_NUMBER -> {
+            case PeerHead.CHANGE_REQUEST_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeMembers(
-                        RegisterCodec.changeRequest(HeaderFields.readMessage(in, WISH)));
+                        RegisterCodec.changeRequest(HeaderFields.readMessage(in, CHANGE_REQUEST)));
             }
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(
@@ -265,16 +270,16 @@ final class ControlMessageFields {
         }
     }
 
-    private static ControlMessage.CopyDigest digest(PeerProto.CopyDigest proto) throws WireException {
+    private static ControlMessage.ReplicaDigest digest(PeerProto.ReplicaDigest proto) throws WireException {
         int marksBytes = proto.getMarks().size();
-        if (marksBytes % Short.BYTES != 0 || marksBytes > ControlMessage.CopyDigest.MARKS_MAX * Short.BYTES) {
+        if (marksBytes % Short.BYTES != 0 || marksBytes > ControlMessage.ReplicaDigest.MARKS_MAX * Short.BYTES) {
             throw HeaderFields.bad("a digest with " + marksBytes + " bytes of marks");
         }
-        return new ControlMessage.CopyDigest(
+        return new ControlMessage.ReplicaDigest(
                 HeaderFields.slot(proto.getUpTo()),
                 proto.getProgram(),
                 HeaderFields.notNegative("the number of commands", proto.getCommands()),
-                proto.getAnswers(),
+                proto.getResults(),
                 Bytes.wrap(proto.getMarks().toByteArray()),
                 proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty());
     }

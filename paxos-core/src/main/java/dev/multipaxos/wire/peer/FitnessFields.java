@@ -17,7 +17,7 @@ final class FitnessFields {
 
     private FitnessFields() {}
 
-    static DecodedHeader of(Fitness report) {
+    static OutgoingHeader of(Fitness report) {
         PeerProto.Fitness.Builder proto = PeerProto.Fitness.newBuilder()
                 .setWantsResponse(report.purpose().wantsResponse())
                 .setAppoints(report.purpose().appoints())
@@ -39,7 +39,7 @@ final class FitnessFields {
         report.machine()
                 .distanceNanos()
                 .forEach((peer, nanos) -> proto.addPeers(peer).addDistanceNanos(nanos));
-        return new DecodedHeader(PeerHead.FITNESS_FIELD_NUMBER, proto.build());
+        return new OutgoingHeader(PeerHead.FITNESS_FIELD_NUMBER, proto.build());
     }
 
     static Fitness read(CodedInputStream in) throws IOException {

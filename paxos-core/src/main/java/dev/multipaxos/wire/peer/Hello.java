@@ -24,8 +24,8 @@ public sealed interface Hello {
      * @param storageId the id of the sender's data directory
      * @param bootCount how many times that data directory has been opened
      * @param position the position up to which the sender's journal is durable
-     * @param foundingRecord the encoded founding record, byte for byte the same on all members
-     * @param lifeId a number that differs each time the node is started. It distinguishes nodes that run on copies of
+     * @param bootstrapRecord the encoded founding record, byte for byte the same on all members
+     * @param incarnationId a number that differs each time the node is started. It distinguishes nodes that run on copies of
      *     one data directory and have the same boot count. It is 0 if the sender runs an earlier version
      * @param levels the feature levels that the sender supports
      * @param address the sender's address, {@code host:port}; empty if the sender runs an earlier version
@@ -46,8 +46,8 @@ public sealed interface Hello {
             long storageId,
             long bootCount,
             long position,
-            Bytes foundingRecord,
-            long lifeId,
+            Bytes bootstrapRecord,
+            long incarnationId,
             FeatureLevels levels,
             String address,
             int priority,
@@ -68,8 +68,8 @@ public sealed interface Hello {
                 long storageId,
                 long bootCount,
                 long position,
-                Bytes foundingRecord,
-                long lifeId,
+                Bytes bootstrapRecord,
+                long incarnationId,
                 FeatureLevels levels,
                 String address,
                 int priority,
@@ -85,8 +85,8 @@ public sealed interface Hello {
                     storageId,
                     bootCount,
                     position,
-                    foundingRecord,
-                    lifeId,
+                    bootstrapRecord,
+                    incarnationId,
                     levels,
                     address,
                     priority,
@@ -112,8 +112,8 @@ public sealed interface Hello {
                 long storageId,
                 long bootCount,
                 long position,
-                Bytes foundingRecord,
-                long lifeId) {
+                Bytes bootstrapRecord,
+                long incarnationId) {
             this(
                     version,
                     cluster,
@@ -123,8 +123,8 @@ public sealed interface Hello {
                     storageId,
                     bootCount,
                     position,
-                    foundingRecord,
-                    lifeId,
+                    bootstrapRecord,
+                    incarnationId,
                     FeatureLevels.NONE,
                     "",
                     0,

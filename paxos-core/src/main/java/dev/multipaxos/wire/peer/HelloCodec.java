@@ -10,9 +10,9 @@ import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.RegisterCodec;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.proto.HandshakeProto.ClientGreeting;
-import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
-import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
+import dev.multipaxos.wire.proto.HandshakeProto.ClientHello;
+import dev.multipaxos.wire.proto.HandshakeProto.HelloFrame;
+import dev.multipaxos.wire.proto.HandshakeProto.MemberHello;
 import dev.multipaxos.wire.proto.HandshakeProto.Refusal;
 import dev.multipaxos.wire.proto.HandshakeProto.RefusalCause;
 import dev.multipaxos.wire.stored.RestartPoint;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class HelloCodec {
-    private static final Parser<Greeting> GREETING = HeaderFields.parser(Greeting.parser());
+    private static final Parser<HelloFrame> HELLO = HeaderFields.parser(HelloFrame.parser());
 
     private HelloCodec() {}
 
@@ -32,10 +32,10 @@ public final class HelloCodec {
         return Bytes.wrap(toProto(hello).toByteArray());
     }
 
-    private static Greeting toProto(Hello hello) {
+    private static HelloFrame toProto(Hello hello) {
         if (hello instanceof Hello.Member member) {
-            Bytes foundation = member.foundingRecord();
-            MemberGreeting.Builder greeting = MemberGreeting.newBuilder()
+            Bytes foundation = member.bootstrapRecord();
+            MemberHello.Builder proto = MemberHello.newBuilder()
                     .setCluster(member.cluster())
                     .setGroup(member.group())
                     .setFrom(member.from())
@@ -43,9 +43,9 @@ public final class HelloCodec {
                     .setStorageId(member.storageId())
                     .setBootCount(member.bootCount())
                     .setPosition(member.position())
-                    .setFoundingRecord(UnsafeByteOperations.unsafeWrap(
+                    .setBootstrapRecord(UnsafeByteOperations.unsafeWrap(
                             foundation.array(), foundation.offset(), foundation.length()))
-                    .setLifeId(member.lifeId())
+                    .setIncarnationId(member.incarnationId())
                     .setLevel(member.levels().level())
                     .setVersion(member.levels().version())
                     .setValueBytesMax(member.levels().valueBytes())
@@ -58,16 +58,16 @@ public final class HelloCodec {
                     .setInstanceId(member.instanceId());
             RestartPoint restartPoint = member.restartPoint();
             if (restartPoint != null) {
-                greeting.setRestartPoint(restartPoint.toProto());
+                proto.setRestartPoint(restartPoint.toProto());
             }
-            return Greeting.newBuilder()
+            return HelloFrame.newBuilder()
                     .setVersion(member.version())
-                    .setMember(greeting)
+                    .setMember(proto)
                     .build();
         } else if (hello instanceof Hello.Client client) {
-            return Greeting.newBuilder()
+            return HelloFrame.newBuilder()
                     .setVersion(client.version())
-                    .setClient(ClientGreeting.newBuilder()
+                    .setClient(ClientHello.newBuilder()
                             .setCluster(client.cluster())
                             .setGroup(client.group())
                             .setAcceptsHosts(client.acceptsHosts())
@@ -75,7 +75,7 @@ public final class HelloCodec {
                             .setMember(client.member()))
                     .build();
         } else if (hello instanceof Hello.Refusal refusal) {
-            return Greeting.newBuilder()
+            return HelloFrame.newBuilder()
                     .setVersion(refusal.version())
                     .setRefusal(refusal(refusal))
                     .build();
@@ -109,30 +109,30 @@ public final class HelloCodec {
      * @throws WireException if the frame is invalid
      */
     public static Hello decode(Bytes bytes) throws WireException {
-        Greeting greeting;
+        HelloFrame proto;
         try {
-            greeting = GREETING.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+            proto = HELLO.parseFrom(bytes.array(), bytes.offset(), bytes.length());
         } catch (InvalidProtocolBufferException e) {
             throw HeaderFields.invalid("handshake", e);
         }
-        int version = greeting.getVersion();
+        int version = proto.getVersion();
         if (version < 1) {
             throw HeaderFields.bad("a handshake without a version; the connecting peer uses another protocol");
         }
-        return switch (greeting.getKindCase()) {
-            case MEMBER -> member(version, greeting.getMember());
+        return switch (proto.getKindCase()) {
+            case MEMBER -> member(version, proto.getMember());
             case CLIENT ->
                 new Hello.Client(
                         version,
-                        greeting.getClient().getCluster(),
-                        HeaderFields.group(greeting.getClient().getGroup()),
-                        greeting.getClient().getAcceptsHosts(),
-                        greeting.getClient().getDiscovers(),
+                        proto.getClient().getCluster(),
+                        HeaderFields.group(proto.getClient().getGroup()),
+                        proto.getClient().getAcceptsHosts(),
+                        proto.getClient().getDiscovers(),
                         (int) HeaderFields.notNegative(
-                                "the requested member", greeting.getClient().getMember()));
+                                "the requested member", proto.getClient().getMember()));
             case REFUSAL ->
                 new Hello.Refusal(
-                        version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));
+                        version, PeerText.oneLine(proto.getRefusal().getReason()), exclusion(proto.getRefusal()));
             case KIND_NOT_SET ->
                 throw HeaderFields.bad("a handshake of version " + version
                         + " is of an unknown kind; this side uses version " + Hello.PROTOCOL_VERSION);
@@ -157,7 +157,7 @@ public final class HelloCodec {
                         HeaderFields.notNegative("the boot count", refusal.getBootCount()));
     }
 
-    private static Hello member(int version, MemberGreeting member) throws WireException {
+    private static Hello member(int version, MemberHello member) throws WireException {
         return new Hello.Member(
                 version,
                 member.getCluster(),
@@ -167,8 +167,8 @@ public final class HelloCodec {
                 member.getStorageId(),
                 HeaderFields.notNegative("the boot count", member.getBootCount()),
                 HeaderFields.notNegative("the journal position", member.getPosition()),
-                Bytes.wrap(member.getFoundingRecord().toByteArray()),
-                member.getLifeId(),
+                Bytes.wrap(member.getBootstrapRecord().toByteArray()),
+                member.getIncarnationId(),
                 new FeatureLevels(
                         (int) HeaderFields.notNegative("the level", member.getLevel()),
                         (int) HeaderFields.notNegative("the application's version", member.getVersion()),

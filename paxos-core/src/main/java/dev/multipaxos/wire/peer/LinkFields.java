@@ -18,8 +18,8 @@ final class LinkFields {
 
     private LinkFields() {}
 
-    static DecodedHeader of(Probe probe) {
-        return new DecodedHeader(
+    static OutgoingHeader of(Probe probe) {
+        return new OutgoingHeader(
                 PeerHead.PROBE_FIELD_NUMBER,
                 PeerProto.Probe.newBuilder()
                         .setSentNanos(probe.sentNanos())
@@ -29,11 +29,11 @@ final class LinkFields {
                         .build());
     }
 
-    static DecodedHeader of(ResponsePending notice) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ResponsePending pending) {
+        return new OutgoingHeader(
                 PeerHead.RESPONSE_PENDING_FIELD_NUMBER,
                 PeerProto.ResponsePending.newBuilder()
-                        .setIsPromise(notice.isPromise())
+                        .setIsPromise(pending.isPromise())
                         .build());
     }
 

@@ -59,7 +59,7 @@ final class MessageReader {
                 return accepted(in);
             }
             case PeerHead.HEARTBEAT_FIELD_NUMBER, PeerHead.HEARTBEAT_ACK_FIELD_NUMBER -> {
-                return beat(kind, in);
+                return readHeartbeat(kind, in);
             }
             case PeerHead.PROMISE_FIELD_NUMBER -> {
                 return promise(in, body);
@@ -68,9 +68,9 @@ final class MessageReader {
                 return catchUpReply(in, body);
             }
             case PeerHead.PRE_VOTE_FIELD_NUMBER -> {
-                PeerProto.PreVote question = HeaderFields.readMessage(in, PRE_VOTE);
+                PeerProto.PreVote preVote = HeaderFields.readMessage(in, PRE_VOTE);
                 return new Message.PreVote(
-                        Values.used(Values.fromProto(question.getBallot())), prefix(question.getChosenUpTo()));
+                        Values.used(Values.fromProto(preVote.getBallot())), prefix(preVote.getChosenUpTo()));
             }
             case PeerHead.PRE_VOTE_REPLY_FIELD_NUMBER -> {
                 PeerProto.PreVoteReply reply = HeaderFields.readMessage(in, PRE_VOTE_REPLY);
@@ -186,7 +186,7 @@ final class MessageReader {
     }
 
     /** Reads a heartbeat or its acknowledgement, which use the same field numbers. */
-    private static Message beat(int kind, CodedInputStream in) throws IOException {
+    private static Message readHeartbeat(int kind, CodedInputStream in) throws IOException {
         int outer = HeaderFields.enterMessage(in);
         Ballot ballot = Ballot.ZERO;
         long chosenUpTo = 0;

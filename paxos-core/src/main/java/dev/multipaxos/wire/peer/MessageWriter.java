@@ -21,8 +21,8 @@ final class MessageWriter {
             write(accept, out);
         } else if (message instanceof Message.Accepted accepted) {
             write(accepted, out);
-        } else if (message instanceof Message.Heartbeat beat) {
-            write(beat, out);
+        } else if (message instanceof Message.Heartbeat heartbeat) {
+            write(heartbeat, out);
         } else if (message instanceof Message.HeartbeatAck ack) {
             write(ack, out);
         } else {
@@ -31,16 +31,16 @@ final class MessageWriter {
     }
 
     private static void write(Message.Accept accept, HeaderWriter out) {
-        int begun = out.begin(PeerHead.ACCEPT_FIELD_NUMBER);
+        int start = out.begin(PeerHead.ACCEPT_FIELD_NUMBER);
         Values.writeBallot(out, PeerProto.Accept.BALLOT_FIELD_NUMBER, accept.ballot());
         out.int64(PeerProto.Accept.CHOSEN_UP_TO_FIELD_NUMBER, accept.chosenUpTo());
         out.int64(PeerProto.Accept.SLOT_FIELD_NUMBER, accept.slot());
         Values.writeValue(out, PeerProto.Accept.VALUE_FIELD_NUMBER, accept.value());
-        out.end(begun);
+        out.end(start);
     }
 
     private static void write(Message.Accepted accepted, HeaderWriter out) {
-        int begun = out.begin(PeerHead.ACCEPTED_FIELD_NUMBER);
+        int start = out.begin(PeerHead.ACCEPTED_FIELD_NUMBER);
         Values.writeBallot(out, PeerProto.Accepted.BALLOT_FIELD_NUMBER, accepted.ballot());
         out.int64(PeerProto.Accepted.CHOSEN_UP_TO_FIELD_NUMBER, accepted.chosenUpTo());
         SlotRanges slots = accepted.slots();
@@ -52,44 +52,44 @@ final class MessageWriter {
             }
             out.end(bounds);
         }
-        out.end(begun);
+        out.end(start);
     }
 
-    private static void write(Message.Heartbeat beat, HeaderWriter out) {
-        int begun = out.begin(PeerHead.HEARTBEAT_FIELD_NUMBER);
-        Values.writeBallot(out, PeerProto.Heartbeat.BALLOT_FIELD_NUMBER, beat.ballot());
-        out.int64(PeerProto.Heartbeat.CHOSEN_UP_TO_FIELD_NUMBER, beat.chosenUpTo());
-        out.int64(PeerProto.Heartbeat.CLEARED_UP_TO_FIELD_NUMBER, beat.clearedUpTo());
-        out.int64(PeerProto.Heartbeat.READ_ROUND_FIELD_NUMBER, beat.readRound());
-        out.int64(PeerProto.Heartbeat.LEASE_NANOS_FIELD_NUMBER, beat.leaseNanos());
-        out.int64(PeerProto.Heartbeat.LEASE_ASKED_NANOS_FIELD_NUMBER, beat.leaseAskedNanos());
-        out.end(begun);
+    private static void write(Message.Heartbeat heartbeat, HeaderWriter out) {
+        int start = out.begin(PeerHead.HEARTBEAT_FIELD_NUMBER);
+        Values.writeBallot(out, PeerProto.Heartbeat.BALLOT_FIELD_NUMBER, heartbeat.ballot());
+        out.int64(PeerProto.Heartbeat.CHOSEN_UP_TO_FIELD_NUMBER, heartbeat.chosenUpTo());
+        out.int64(PeerProto.Heartbeat.CLEARED_UP_TO_FIELD_NUMBER, heartbeat.clearedUpTo());
+        out.int64(PeerProto.Heartbeat.READ_ROUND_FIELD_NUMBER, heartbeat.readRound());
+        out.int64(PeerProto.Heartbeat.LEASE_NANOS_FIELD_NUMBER, heartbeat.leaseNanos());
+        out.int64(PeerProto.Heartbeat.LEASE_ASKED_NANOS_FIELD_NUMBER, heartbeat.leaseAskedNanos());
+        out.end(start);
     }
 
     private static void write(Message.HeartbeatAck ack, HeaderWriter out) {
-        int begun = out.begin(PeerHead.HEARTBEAT_ACK_FIELD_NUMBER);
+        int start = out.begin(PeerHead.HEARTBEAT_ACK_FIELD_NUMBER);
         Values.writeBallot(out, PeerProto.HeartbeatAck.BALLOT_FIELD_NUMBER, ack.ballot());
         out.int64(PeerProto.HeartbeatAck.CHOSEN_UP_TO_FIELD_NUMBER, ack.chosenUpTo());
         out.int64(PeerProto.HeartbeatAck.READ_ROUND_FIELD_NUMBER, ack.readRound());
         out.int64(PeerProto.HeartbeatAck.LEASE_NANOS_FIELD_NUMBER, ack.leaseNanos());
         out.int64(PeerProto.HeartbeatAck.LEASE_ASKED_NANOS_FIELD_NUMBER, ack.leaseAskedNanos());
-        out.end(begun);
+        out.end(start);
     }
 
-    private static DecodedHeader rare(Message message) {
+    private static OutgoingHeader rare(Message message) {
         if (message instanceof Message.Holds holds) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.HOLDS_FIELD_NUMBER,
                     PeerProto.Holds.newBuilder().setUpTo(holds.upTo()).build());
-        } else if (message instanceof Message.PreVote question) {
-            return new DecodedHeader(
+        } else if (message instanceof Message.PreVote preVote) {
+            return new OutgoingHeader(
                     PeerHead.PRE_VOTE_FIELD_NUMBER,
                     PeerProto.PreVote.newBuilder()
-                            .setBallot(Values.toProto(question.ballot()))
-                            .setChosenUpTo(question.chosenUpTo())
+                            .setBallot(Values.toProto(preVote.ballot()))
+                            .setChosenUpTo(preVote.chosenUpTo())
                             .build());
         } else if (message instanceof Message.PreVoteReply reply) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.PRE_VOTE_REPLY_FIELD_NUMBER,
                     PeerProto.PreVoteReply.newBuilder()
                             .setBallot(Values.toProto(reply.ballot()))
@@ -98,17 +98,17 @@ final class MessageWriter {
                             .setChosenUpTo(reply.chosenUpTo())
                             .build());
         } else if (message instanceof Message.Prepare prepare) {
-            return new DecodedHeader(PeerHead.PREPARE_FIELD_NUMBER, toProto(prepare));
+            return new OutgoingHeader(PeerHead.PREPARE_FIELD_NUMBER, toProto(prepare));
         } else if (message instanceof Message.Promise promise) {
-            return new DecodedHeader(PeerHead.PROMISE_FIELD_NUMBER, toProto(promise));
+            return new OutgoingHeader(PeerHead.PROMISE_FIELD_NUMBER, toProto(promise));
         } else if (message instanceof Message.Rejected rejected) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.REJECTED_FIELD_NUMBER,
                     PeerProto.Rejected.newBuilder()
                             .setPromised(Values.toProto(rejected.promised()))
                             .build());
         } else if (message instanceof Message.CatchUpRequest request) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.CATCH_UP_REQUEST_FIELD_NUMBER,
                     PeerProto.CatchUpRequest.newBuilder()
                             .setFromSlot(request.fromSlot())
@@ -116,19 +116,21 @@ final class MessageWriter {
                             .setInParts(request.inParts())
                             .build());
         } else if (message instanceof Message.CatchUpReply reply) {
-            return new DecodedHeader(PeerHead.CATCH_UP_REPLY_FIELD_NUMBER, toProto(reply));
+            return new OutgoingHeader(PeerHead.CATCH_UP_REPLY_FIELD_NUMBER, toProto(reply));
         } else if (message instanceof Message.TakeOver wanted) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.TAKE_OVER_FIELD_NUMBER,
                     PeerProto.TakeOver.newBuilder()
                             .setBallot(Values.toProto(wanted.ballot()))
                             .build());
-        } else if (message instanceof Message.QuorumRead question) {
-            return new DecodedHeader(
+        } else if (message instanceof Message.QuorumRead quorumRead) {
+            return new OutgoingHeader(
                     PeerHead.QUORUM_READ_FIELD_NUMBER,
-                    PeerProto.QuorumRead.newBuilder().setRound(question.round()).build());
+                    PeerProto.QuorumRead.newBuilder()
+                            .setRound(quorumRead.round())
+                            .build());
         } else if (message instanceof Message.QuorumReadReply reply) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.QUORUM_READ_REPLY_FIELD_NUMBER,
                     PeerProto.QuorumReadReply.newBuilder()
                             .setRound(reply.round())

@@ -20,8 +20,8 @@ final class ServiceFields {
 
     private ServiceFields() {}
 
-    static DecodedHeader of(ServiceRequest request) {
-        return new DecodedHeader(
+    static OutgoingHeader of(ServiceRequest request) {
+        return new OutgoingHeader(
                 PeerHead.SERVICE_REQUEST_FIELD_NUMBER,
                 PeerProto.ServiceRequest.newBuilder()
                         .setId(request.id())
@@ -30,14 +30,14 @@ final class ServiceFields {
                         .build());
     }
 
-    static DecodedHeader of(ServiceResponse response) {
+    static OutgoingHeader of(ServiceResponse response) {
         ServiceStatus status = switch (response.status()) {
             case OK -> ServiceStatus.SERVICE_STATUS_OK;
             case FAILED -> ServiceStatus.SERVICE_STATUS_FAILED;
             case REDIRECTED -> ServiceStatus.SERVICE_STATUS_REDIRECTED;
             case OVERLOADED -> ServiceStatus.SERVICE_STATUS_OVERLOADED;
         };
-        return new DecodedHeader(
+        return new OutgoingHeader(
                 PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
                 PeerProto.ServiceResponse.newBuilder()
                         .setId(response.id())

@@ -23,15 +23,15 @@ final class SnapshotFields {
 
     private SnapshotFields() {}
 
-    static DecodedHeader of(ControlMessage controlMessage) {
+    static OutgoingHeader of(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.SnapshotOffer offer) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.SNAPSHOT_OFFER_FIELD_NUMBER,
                     PeerProto.SnapshotOffer.newBuilder()
                             .setId(toProto(offer.id()))
                             .build());
         } else if (controlMessage instanceof ControlMessage.SnapshotRequest request) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.SNAPSHOT_REQUEST_FIELD_NUMBER,
                     PeerProto.SnapshotRequest.newBuilder()
                             .setId(toProto(request.id()))
@@ -39,7 +39,7 @@ final class SnapshotFields {
                             .setMaxBytes(request.maxBytes())
                             .build());
         } else if (controlMessage instanceof ControlMessage.SnapshotChunk chunk) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.SNAPSHOT_CHUNK_FIELD_NUMBER,
                     PeerProto.SnapshotChunk.newBuilder()
                             .setId(toProto(chunk.id()))
@@ -47,13 +47,13 @@ final class SnapshotFields {
                             .setBodyBytes(chunk.bytes().length())
                             .build());
         } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.SNAPSHOT_GONE_FIELD_NUMBER,
                     PeerProto.SnapshotGone.newBuilder()
                             .setId(toProto(gone.id()))
                             .build());
         } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted) {
-            return new DecodedHeader(
+            return new OutgoingHeader(
                     PeerHead.SNAPSHOT_WANTED_FIELD_NUMBER,
                     PeerProto.SnapshotWanted.newBuilder()
                             .setFromSlot(wanted.fromSlot())

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The header that precedes the content of a backup file.
  *
  * @param isLog true if the content is part of the log, false if it is a snapshot
- * @param founding the cluster's bootstrap configuration
+ * @param bootstrapConfig the cluster's bootstrap configuration
  * @param node the member that the data was copied from
  * @param slot the last slot of the snapshot, or the first slot of the log
  * @param logTimeMillis the log time after the last slot of the snapshot; 0 for a log file
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupHeader(
         boolean isLog,
-        BootstrapConfig founding,
+        BootstrapConfig bootstrapConfig,
         int node,
         long slot,
         long logTimeMillis,
@@ -70,7 +70,7 @@ public record BackupHeader(
     /** Creates the header of a file that covers a whole cluster. */
     public BackupHeader(
             boolean isLog,
-            BootstrapConfig founding,
+            BootstrapConfig bootstrapConfig,
             int node,
             long slot,
             long logTimeMillis,
@@ -79,26 +79,47 @@ public record BackupHeader(
             boolean isStale,
             long instanceId,
             @Nullable Encryption encryption) {
-        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, encryption, "");
+        this(
+                isLog,
+                bootstrapConfig,
+                node,
+                slot,
+                logTimeMillis,
+                writtenMillis,
+                members,
+                isStale,
+                instanceId,
+                encryption,
+                "");
     }
 
     /** Creates the header of a file that is neither stale nor encrypted. */
     public BackupHeader(
             boolean isLog,
-            BootstrapConfig founding,
+            BootstrapConfig bootstrapConfig,
             int node,
             long slot,
             long logTimeMillis,
             long writtenMillis,
             List<Contact> members) {
-        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, InstanceId.UNKNOWN, null);
+        this(
+                isLog,
+                bootstrapConfig,
+                node,
+                slot,
+                logTimeMillis,
+                writtenMillis,
+                members,
+                false,
+                InstanceId.UNKNOWN,
+                null);
     }
 
     /** {@return a copy of this header with the given encryption parameters} */
     public BackupHeader withEncryption(Encryption parameters) {
         return new BackupHeader(
                 isLog,
-                founding,
+                bootstrapConfig,
                 node,
                 slot,
                 logTimeMillis,
@@ -113,7 +134,7 @@ public record BackupHeader(
     /** {@return a header for one of this backup's log files, or for the file that records the backup's progress} */
     public BackupHeader forLog(long firstSlot, long millis, long clusterInstance) {
         return new BackupHeader(
-                true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null, group);
+                true, bootstrapConfig, node, firstSlot, 0, millis, members, false, clusterInstance, null, group);
     }
 
     /**
@@ -122,7 +143,7 @@ public record BackupHeader(
      * slots of any group.
      */
     public boolean isOfHosts() {
-        return founding.group() == BootstrapConfig.CATALOG;
+        return bootstrapConfig.group() == BootstrapConfig.CATALOG;
     }
 
     /** {@return whether the two files provably come from different clusters} */
@@ -137,17 +158,17 @@ public record BackupHeader(
 
     /** {@return the id of the cluster that was backed up} */
     public long cluster() {
-        return BootstrapConfigCodec.clusterId(founding);
+        return BootstrapConfigCodec.clusterId(bootstrapConfig);
     }
 
     /** {@return the encoded header} */
     public Bytes encode() {
-        Bytes record = BootstrapConfigCodec.encode(founding);
+        Bytes record = BootstrapConfigCodec.encode(bootstrapConfig);
         BackupHead.Builder proto = BackupHead.newBuilder()
                 .setFormat(isOfHosts() ? FORMAT : encryption == null ? PLAIN_FORMAT : ENCRYPTED_FORMAT)
                 .setGroup(group)
                 .setLog(isLog)
-                .setFoundingRecord(ByteString.copyFrom(record.array(), record.offset(), record.length()))
+                .setBootstrapRecord(ByteString.copyFrom(record.array(), record.offset(), record.length()))
                 .setNode(node)
                 .setSlot(slot)
                 .setLogTimeMillis(logTimeMillis)
@@ -186,7 +207,8 @@ public record BackupHeader(
         }
         return new BackupHeader(
                 proto.getLog(),
-                BootstrapConfigCodec.decode(Bytes.wrap(proto.getFoundingRecord().toByteArray())),
+                BootstrapConfigCodec.decode(
+                        Bytes.wrap(proto.getBootstrapRecord().toByteArray())),
                 HeaderFields.node("the source of the backup", proto.getNode()),
                 HeaderFields.slot(proto.getSlot()),
                 proto.getLogTimeMillis(),

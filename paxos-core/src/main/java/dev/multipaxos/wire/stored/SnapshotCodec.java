@@ -11,9 +11,9 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.RegisterCodec;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.proto.SnapshotProto.SnapshotAnswer;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotConfiguration;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotHeader;
+import dev.multipaxos.wire.proto.SnapshotProto.SnapshotResult;
 import dev.multipaxos.wire.proto.SnapshotProto.SnapshotSession;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,7 +45,7 @@ public final class SnapshotCodec {
     private static final Parser<SnapshotConfiguration> CONFIGURATION =
             HeaderFields.parser(SnapshotConfiguration.parser());
     private static final Parser<SnapshotSession> SESSION = HeaderFields.parser(SnapshotSession.parser());
-    private static final Parser<SnapshotAnswer> ANSWER = HeaderFields.parser(SnapshotAnswer.parser());
+    private static final Parser<SnapshotResult> RESULT = HeaderFields.parser(SnapshotResult.parser());
 
     private SnapshotCodec() {}
 
@@ -77,19 +77,19 @@ public final class SnapshotCodec {
         } else if (part instanceof SnapshotPart.Configuration configuration) {
             return SnapshotConfiguration.newBuilder()
                     .setFirstSlot(configuration.firstSlot())
-                    .setFoundingRecord(wrapped(BootstrapConfigCodec.encode(configuration.founding())))
+                    .setBootstrapRecord(wrapped(BootstrapConfigCodec.encode(configuration.bootstrapConfig())))
                     .build();
         } else if (part instanceof SnapshotPart.Session session) {
             return SnapshotSession.newBuilder()
                     .setId(session.id())
                     .setLastUseMillis(session.lastUseMillis())
                     .setFloor(session.floor())
-                    .setAnswers(session.answers())
+                    .setResults(session.results())
                     .build();
-        } else if (part instanceof SnapshotPart.Answer answer) {
-            return SnapshotAnswer.newBuilder()
-                    .setSequence(answer.sequence())
-                    .setAnswer(wrapped(answer.answer()))
+        } else if (part instanceof SnapshotPart.CachedResult result) {
+            return SnapshotResult.newBuilder()
+                    .setSequence(result.sequence())
+                    .setResult(wrapped(result.result()))
                     .build();
         }
         throw new IllegalStateException("no encoding for " + part.getClass());
@@ -140,7 +140,7 @@ public final class SnapshotCodec {
         return new SnapshotPart.Configuration(
                 HeaderFields.slot(configuration.getFirstSlot()),
                 BootstrapConfigCodec.decode(
-                        Bytes.wrap(configuration.getFoundingRecord().toByteArray())));
+                        Bytes.wrap(configuration.getBootstrapRecord().toByteArray())));
     }
 
     /**
@@ -156,7 +156,7 @@ public final class SnapshotCodec {
                     "session " + session.getId() + " has an invalid lowest sequence number: " + session.getFloor());
         }
         return new SnapshotPart.Session(session.getId(), session.getLastUseMillis(), session.getFloor(), (int)
-                HeaderFields.notNegative("the number of results", session.getAnswers()));
+                HeaderFields.notNegative("the number of results", session.getResults()));
     }
 
     /**
@@ -165,11 +165,11 @@ public final class SnapshotCodec {
      * @throws WireException if the part is invalid
      * @throws IOException if {@code in} fails
      */
-    public static SnapshotPart.Answer readAnswer(InputStream in) throws IOException {
-        SnapshotAnswer answer = parse("result in a snapshot", ANSWER, next(in, Integer.MAX_VALUE));
-        return new SnapshotPart.Answer(
-                HeaderFields.slot(answer.getSequence()),
-                Bytes.wrap(answer.getAnswer().toByteArray()));
+    public static SnapshotPart.CachedResult readResult(InputStream in) throws IOException {
+        SnapshotResult result = parse("result in a snapshot", RESULT, next(in, Integer.MAX_VALUE));
+        return new SnapshotPart.CachedResult(
+                HeaderFields.slot(result.getSequence()),
+                Bytes.wrap(result.getResult().toByteArray()));
     }
 
     private static <T> T parse(String what, Parser<T> parser, byte[] bytes) throws WireException {

@@ -83,9 +83,9 @@ public sealed interface SnapshotPart {
      *
      * @param firstSlot the first slot to which this configuration applies; the configuration applies until the next
      *     configuration begins
-     * @param founding the members and quorums, in the form of a bootstrap configuration
+     * @param bootstrapConfig the members and quorums, in the form of a bootstrap configuration
      */
-    record Configuration(long firstSlot, BootstrapConfig founding) implements SnapshotPart {}
+    record Configuration(long firstSlot, BootstrapConfig bootstrapConfig) implements SnapshotPart {}
 
     /**
      * One session. Sessions are ordered by last use, oldest first.
@@ -93,15 +93,15 @@ public sealed interface SnapshotPart {
      * @param id the session id
      * @param lastUseMillis when the session was last used, in log time
      * @param floor the lowest sequence number that may still be pending
-     * @param answers the number of cached responses that follow
+     * @param results the number of cached responses that follow
      */
-    record Session(long id, long lastUseMillis, long floor, int answers) implements SnapshotPart {}
+    record Session(long id, long lastUseMillis, long floor, int results) implements SnapshotPart {}
 
     /**
      * A cached response of a session. Responses are in ascending order of sequence number.
      *
      * @param sequence the command's sequence number
-     * @param answer the response
+     * @param result the response
      */
-    record Answer(long sequence, Bytes answer) implements SnapshotPart {}
+    record CachedResult(long sequence, Bytes result) implements SnapshotPart {}
 }

@@ -61,7 +61,7 @@ class ClientResultsTest {
         answer(SESSION, 1, 0);
         answer(SESSION + 1, 1, 0); // No client of this node waits for this session.
         assertThat(flushed()).containsExactly(new Results(List.of(new Result(SESSION, 1, Status.OK, Bytes.EMPTY)), 12));
-        assertThat(outcomes.answeredUpTo()).isEqualTo(12);
+        assertThat(outcomes.respondedUpTo()).isEqualTo(12);
         assertThat(woken).isNotEmpty();
     }
 

@@ -36,7 +36,7 @@ class LeaderCallsTest {
     private final Mailbox<CallEvents> mailbox = new Mailbox<>(1 << 20);
     private long nowNanos;
 
-    private final MemberRequests.Peers peers = new MemberRequests.Peers() {
+    private final ServiceRequestHandler.Peers peers = new ServiceRequestHandler.Peers() {
         @Override
         public boolean supportsRequests(int node) {
             return upgraded.contains(node);
@@ -61,8 +61,8 @@ class LeaderCallsTest {
         }
     };
 
-    private final MemberRequests requests = new MemberRequests(
-            new MemberRequests.Parts(
+    private final ServiceRequestHandler requests = new ServiceRequestHandler(
+            new ServiceRequestHandler.Parts(
                     peers, mailbox, budget, applyTasks::add, (request, requester) -> served.add(request), () -> 100),
             DEADLINE_NANOS);
     private final LeaderCalls calls = new LeaderCalls(1, peers, requests, mailbox, time, FIRST_ID - 1);
@@ -76,9 +76,9 @@ class LeaderCallsTest {
 
     private void pass(long nanos) {
         nowNanos += nanos;
-        calls.sweep(nowNanos);
+        calls.checkTimeouts(nowNanos);
         calls.retry(nowNanos);
-        requests.sweep(nowNanos);
+        requests.checkTimeouts(nowNanos);
     }
 
     private void respond(int from, Status status) {

@@ -269,12 +269,12 @@ class PendingProposalsTest {
             }
         };
         WeakReference<byte[]> unnumbered = addOne();
-        proposals.sweep(2_000);
+        proposals.checkTimeouts(2_000);
         Garbage.await(unnumbered);
         WeakReference<byte[]> unsent = addOne();
         openSession();
         proposals.submit(nobody, 0);
-        proposals.sweep(2_000);
+        proposals.checkTimeouts(2_000);
         Garbage.await(unsent);
         assertThat(requestBudget.bytes()).isZero();
     }

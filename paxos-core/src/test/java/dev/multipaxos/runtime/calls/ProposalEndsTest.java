@@ -101,7 +101,7 @@ class ProposalEndsTest {
         assertThat(call.future()).isCompletedWithValue("answered");
         assertThat(call.mayBeInSkippedSlots()).isFalse();
         assertThat(bookmark.slot()).isEqualTo(12);
-        assertThat(outcomes.answeredUpTo()).isEqualTo(12);
+        assertThat(outcomes.respondedUpTo()).isEqualTo(12);
         assertThat(mailbox.drain()).as("the session stays open").isEmpty();
         add(100);
         assertThat(turn(1)).containsExactly(command(2, 2));
@@ -126,13 +126,13 @@ class ProposalEndsTest {
     void each_call_fails_at_its_own_deadline_with_an_unknown_outcome_only_if_it_was_sent() {
         ProposeCall<String> left = sendFirstCall(100);
         ProposeCall<String> here = add(200);
-        assertThat(proposals.sweep(BEGUN + 99)).isFalse();
+        assertThat(proposals.checkTimeouts(BEGUN + 99)).isFalse();
         assertThat(left.future()).isNotDone();
-        assertThat(proposals.sweep(BEGUN + 100)).isTrue();
+        assertThat(proposals.checkTimeouts(BEGUN + 100)).isTrue();
         assertFailed(left, PaxosException.OutcomeUnknown.class);
         assertThat(here.future()).isNotDone();
         assertThat(proposals.nanosToDeadline(BEGUN + 100)).isEqualTo(100);
-        proposals.sweep(BEGUN + 200);
+        proposals.checkTimeouts(BEGUN + 200);
         assertFailed(here, PaxosException.Unavailable.class);
         assertThat(proposals.isIdle()).isTrue();
     }
@@ -144,7 +144,7 @@ class ProposalEndsTest {
         assertThat(turn(49)).isEmpty();
         assertThat(turn(50)).containsExactly(command(1, 1));
         proposals.forwardRefused(FORWARD, BEGUN + 150);
-        proposals.sweep(BEGUN + 100);
+        proposals.checkTimeouts(BEGUN + 100);
         assertFailed(call, PaxosException.Unavailable.class);
     }
 

@@ -47,7 +47,7 @@ class LogClockTest {
         clock.lead(chosen);
         SessionRefresh sessionRefresh = clock.sessionRefresh();
         while (sessionRefresh.hasCommands()) {
-            long stamp = sessionRefresh.isWhole(BATCH_BYTES) ? clock.stampOfAll() : clock.stamp();
+            long stamp = sessionRefresh.canRenewAll(BATCH_BYTES) ? clock.stampOfAll() : clock.stamp();
             execute(stamp, sessionRefresh.take(BATCH_BYTES));
             sessionRefresh.proposed(chosen);
         }

@@ -21,13 +21,13 @@ class SessionRefreshTest {
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {
         sessionRefresh.begin(500);
         sessionRefresh.onOpenSessions(List.of(7L, 8L, 9L));
-        assertThat(sessionRefresh.isWhole(TWO_COMMANDS + Commands.OVERHEAD_BYTES))
+        assertThat(sessionRefresh.canRenewAll(TWO_COMMANDS + Commands.OVERHEAD_BYTES))
                 .isTrue();
-        assertThat(sessionRefresh.isWhole(TWO_COMMANDS)).isFalse();
+        assertThat(sessionRefresh.canRenewAll(TWO_COMMANDS)).isFalse();
         assertThat(Commands.count(sessionRefresh.take(TWO_COMMANDS))).isEqualTo(2);
         sessionRefresh.proposed(1);
         assertThat(sessionRefresh.finish(1)).isEqualTo(SessionRefresh.NONE);
-        assertThat(sessionRefresh.isWhole(TWO_COMMANDS))
+        assertThat(sessionRefresh.canRenewAll(TWO_COMMANDS))
                 .as("the remainder does not cover all sessions")
                 .isFalse();
         assertThat(Commands.count(sessionRefresh.take(TWO_COMMANDS))).isOne();

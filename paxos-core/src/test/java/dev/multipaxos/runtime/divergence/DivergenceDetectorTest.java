@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.IntervalDigest;
-import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -23,7 +23,7 @@ class DivergenceDetectorTest {
     private static final long HOUR = 3_600_000_000_000L;
 
     private Set<Integer> holders = Set.of(1, 2, 3, 4);
-    private final List<CopyDigest> sentDigests = new ArrayList<>();
+    private final List<ReplicaDigest> sentDigests = new ArrayList<>();
     private final List<StorageRefused> stops = new ArrayList<>();
     private final List<String> reports = new ArrayList<>();
     private long nowNanos = -HOUR;
@@ -35,7 +35,7 @@ class DivergenceDetectorTest {
         }
 
         @Override
-        public void broadcast(CopyDigest digest) {
+        public void broadcast(ReplicaDigest digest) {
             sentDigests.add(digest);
         }
 
@@ -83,7 +83,7 @@ class DivergenceDetectorTest {
 
     private void pass(long nanos) {
         nowNanos += nanos;
-        divergenceDetector.sweep(nowNanos);
+        divergenceDetector.checkTimeouts(nowNanos);
     }
 
     @Test
@@ -242,7 +242,8 @@ class DivergenceDetectorTest {
         own(10, 6);
         other(2, 10, 6);
         other(3, 10, 6);
-        divergenceDetector.onDigest(4, new CopyDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
+        divergenceDetector.onDigest(
+                4, new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
         assertThat(reports.get(0))
                 .contains("members differ in the results of slots 1 to 10")
                 .contains("The first differing result is that of one of the commands in slots 1 to 10");

@@ -11,9 +11,9 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
@@ -54,7 +54,7 @@ class ApplierProgressTest {
         }
 
         @Override
-        public long answeredUpTo() {
+        public long respondedUpTo() {
             return 0;
         }
 
@@ -96,7 +96,7 @@ class ApplierProgressTest {
     }
 
     private void work() {
-        apply.handOver();
+        apply.flush();
         apply.work(Integer.MAX_VALUE);
     }
 
@@ -129,7 +129,7 @@ class ApplierProgressTest {
     @Test
     void callers_and_meters_are_notified_of_each_slot_and_results_are_flushed_together() {
         meters.add(new RecordingSink());
-        meters.forced(meters.force());
+        meters.synced(meters.sync());
         execute(1, 2);
         assertThat(apply.backlogBytes()).isPositive();
         work();
@@ -152,12 +152,12 @@ class ApplierProgressTest {
     void the_loop_is_woken_on_progress_unless_it_has_disabled_wakeups() {
         execute(1, 1);
         work();
-        assertThat(mailbox.hasMail()).isTrue();
+        assertThat(mailbox.hasEvents()).isTrue();
         mailbox.clearPoke();
         apply.wakeLoop(false);
         execute(2, 2);
         work();
-        assertThat(mailbox.hasMail()).isFalse();
+        assertThat(mailbox.hasEvents()).isFalse();
     }
 
     @Test

@@ -71,7 +71,7 @@ class DigestAccumulatorTest {
         DigestAccumulator digestAccumulator = digestAccumulator();
         digestAccumulator.end(at(0));
         for (int i = 0; i < answers.length; i++) {
-            digestAccumulator.answered(i + 1, SESSION, 100 + i, Bytes.wrap(answers[i]));
+            digestAccumulator.addResult(i + 1, SESSION, 100 + i, Bytes.wrap(answers[i]));
         }
         digestAccumulator.end(at(answers.length));
         return ended.get(ended.size() - 1);
@@ -98,16 +98,16 @@ class DigestAccumulatorTest {
     @Test
     void the_checksum_of_results_is_the_same_in_every_version() {
         IntervalDigest interval = interval(new byte[] {1, 2, -1}, new byte[0], new byte[1]);
-        assertThat(interval.answers()).isEqualTo(0x327d01c7dac69c49L);
+        assertThat(interval.resultsDigest()).isEqualTo(0x327d01c7dac69c49L);
     }
 
     @Test
     void any_bit_flip_in_a_result_changes_the_checksum() {
-        long sum = interval(zeros(3)).answers();
+        long sum = interval(zeros(3)).resultsDigest();
         for (int bit = 0; bit < 64; bit++) {
             byte[][] answers = zeros(3);
             answers[1][bit / 8] ^= (byte) (1 << bit % 8);
-            assertThat(interval(answers).answers()).as("bit %d", bit).isNotEqualTo(sum);
+            assertThat(interval(answers).resultsDigest()).as("bit %d", bit).isNotEqualTo(sum);
         }
     }
 
@@ -116,9 +116,9 @@ class DigestAccumulatorTest {
         byte[] one = {1, 2, 3};
         byte[] turned = {3, 1, 2};
         byte[] other = {4};
-        long sum = interval(one, other).answers();
-        assertThat(interval(turned, other).answers()).isEqualTo(sum);
-        assertThat(interval(other, one).answers()).isNotEqualTo(sum);
+        long sum = interval(one, other).resultsDigest();
+        assertThat(interval(turned, other).resultsDigest()).isEqualTo(sum);
+        assertThat(interval(other, one).resultsDigest()).isNotEqualTo(sum);
     }
 
     @Test
@@ -152,16 +152,16 @@ class DigestAccumulatorTest {
     @Test
     void a_member_reports_no_results_for_an_interval_that_it_executed_only_in_part() {
         DigestAccumulator digestAccumulator = digestAccumulator();
-        digestAccumulator.answered(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
+        digestAccumulator.addResult(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
         digestAccumulator.end(at(7));
         assertThat(ended.get(0).commands()).isZero();
-        digestAccumulator.answered(8, SESSION, 2, Bytes.EMPTY);
+        digestAccumulator.addResult(8, SESSION, 2, Bytes.EMPTY);
         digestAccumulator.skipped();
-        digestAccumulator.answered(20, SESSION, 9, Bytes.EMPTY);
+        digestAccumulator.addResult(20, SESSION, 9, Bytes.EMPTY);
         digestAccumulator.end(at(20));
         assertThat(ended.get(1))
                 .isEqualTo(new IntervalDigest(8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20)));
-        digestAccumulator.answered(21, SESSION, 10, Bytes.EMPTY);
+        digestAccumulator.addResult(21, SESSION, 10, Bytes.EMPTY);
         digestAccumulator.end(at(21));
         assertThat(ended.get(2).commands()).isEqualTo(1);
     }

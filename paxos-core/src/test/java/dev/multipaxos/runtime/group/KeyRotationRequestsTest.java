@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ class KeyRotationRequestsTest {
     });
 
     private Status request(long token) {
-        return requests.respond(new Operate(Task.ROTATE_KEYS, 0, token)).status();
+        return requests.respond(new AdminRequest(Task.ROTATE_KEYS, 0, token)).status();
     }
 
     @Test

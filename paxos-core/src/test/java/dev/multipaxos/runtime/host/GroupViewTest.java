@@ -24,7 +24,7 @@ class GroupViewTest {
     void the_leadership_transfer_backoff_is_capped_at_64_intervals_and_resets_for_a_new_leader() {
         assertTransfersWithBackoff(300);
 
-        view.notice(followerOfNode2(), now);
+        view.update(followerOfNode2(), now);
 
         assertTransfersWithBackoff(3);
     }
@@ -32,8 +32,8 @@ class GroupViewTest {
     private void assertTransfersWithBackoff(int count) {
         for (int failures = 0; failures < count; failures++) {
             now += INTERVAL_NANOS * (long) Math.min(Math.pow(2, failures), 64);
-            assertThat(view.takeHandOver(now - 1, INTERVAL_NANOS)).isFalse();
-            assertThat(view.takeHandOver(now, INTERVAL_NANOS)).isTrue();
+            assertThat(view.takeTransferAttempt(now - 1, INTERVAL_NANOS)).isFalse();
+            assertThat(view.takeTransferAttempt(now, INTERVAL_NANOS)).isTrue();
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.journal;
 
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,12 +26,12 @@ public final class JournalHost implements JournalJob.Context {
     }
 
     @Override
-    public boolean isCalm() {
+    public boolean hasNoOtherWork() {
         return calm;
     }
 
     @Override
-    public void handOver() {
+    public void flush() {
         handOvers++;
     }
 

@@ -8,8 +8,8 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.JournalJob.OnLoop;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ class JournalJobTest {
     private boolean isWrittenOnLoop(JournalJob job) throws StorageException {
         job.append(new Record.Accepted(++tickets, PROMISED, Value.NO_OP), PROMISED);
         job.sync(tickets);
-        job.handOver();
+        job.flush();
         boolean written = job.writer().durable() == tickets;
         if (job.hasWork()) {
             job.write();
@@ -86,7 +86,7 @@ class JournalJobTest {
 
     @Test
     void the_loop_writes_the_journal_only_while_fsyncs_are_measured_to_be_fast() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         assertThat(isWrittenOnLoop(job))
                 .as("the fsync latency is still unknown")
                 .isFalse();
@@ -107,7 +107,7 @@ class JournalJobTest {
 
     @Test
     void the_loop_does_not_write_for_ten_minutes_after_the_disk_has_hung() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         provesQuick(job);
         journal.atSync = () -> clock.nanos += HANG_NANOS;
         assertThat(isWrittenOnLoop(job)).isTrue();
@@ -124,7 +124,7 @@ class JournalJobTest {
     /** A runtime record is a journal record that is not part of the consensus protocol. */
     @Test
     void the_journal_thread_writes_while_the_loop_is_busy_or_a_runtime_record_is_queued() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         provesQuick(job);
         host.calm = false;
         assertThat(isWrittenOnLoop(job)).isFalse();
@@ -142,7 +142,7 @@ class JournalJobTest {
 
     @Test
     void the_journal_thread_writes_while_the_write_rate_is_high() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         provesQuick(job);
         for (int i = 0; i < 100; i++) {
             job.append(new Record.Accepted(++tickets, PROMISED, batch(60_000)), PROMISED);
@@ -161,7 +161,7 @@ class JournalJobTest {
 
     @Test
     void writes_by_the_journal_thread_count_toward_the_write_rate_after_a_long_pause() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         provesQuick(job);
         clock.nanos += TimeUnit.SECONDS.toNanos(5);
         host.calm = false;
@@ -206,7 +206,7 @@ class JournalJobTest {
     void calls_time_out_while_the_loop_waits_for_a_journal_thread_that_is_blocked_in_an_fsync() throws Exception {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.ChosenUpTo(++tickets), PROMISED);
-        job.handOver();
+        job.flush();
         CountDownLatch heldUp = new CountDownLatch(1);
         journal.atSync = () -> {
             heldUp.countDown();
@@ -250,12 +250,12 @@ class JournalJobTest {
         assertThat(host.handOvers)
                 .as("other threads get their work before the fsync")
                 .isOne();
-        assertThat(journal.mailbox.hasMail())
+        assertThat(journal.mailbox.hasEvents())
                 .as("the loop needs no notification")
                 .isFalse();
 
         job.append(new Record.ChosenUpTo(5), PROMISED);
-        job.handOver();
+        job.flush();
         assertThat(journal.records).hasSize(2);
         assertThat(job.writer().durable())
                 .as("no caller awaits the second record")
@@ -270,7 +270,7 @@ class JournalJobTest {
     void the_journal_thread_syncs_unawaited_records_when_idle_and_at_shutdown() throws StorageException {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.ChosenUpTo(5), PROMISED);
-        job.handOver();
+        job.flush();
         assertThat(job.step()).isTrue();
         assertThat(journal.idles).as("a record was written since the last step").isZero();
         assertThat(job.step()).isTrue();
@@ -278,12 +278,12 @@ class JournalJobTest {
         assertThat(journal.durable).isEqualTo(1);
 
         job.append(new Record.ChosenUpTo(6), PROMISED);
-        job.handOver();
+        job.flush();
         journal.mailbox.clearPoke();
         job.finish();
         assertThat(job.step()).isFalse();
         assertThat(journal.durable).isEqualTo(2);
-        assertThat(journal.mailbox.hasMail()).as("the loop is woken").isTrue();
+        assertThat(journal.mailbox.hasEvents()).as("the loop is woken").isTrue();
         assertThat(host.expirations).as("the loop was never blocked").hasValue(0);
     }
 
@@ -305,7 +305,7 @@ class JournalJobTest {
 
     @Test
     void a_failure_on_the_journal_thread_also_stops_writes_on_the_loop() throws Exception {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         provesQuick(job);
         long durable = tickets;
         host.calm = false;
@@ -370,7 +370,7 @@ class JournalJobTest {
         };
         assertThat(isWrittenOnLoop(job)).isFalse();
         job.append(new Record.ChosenUpTo(1), PROMISED);
-        job.handOver();
+        job.flush();
         assertThat(job.backlogBytes()).isPositive();
         job.write();
         job.sync();
@@ -381,9 +381,9 @@ class JournalJobTest {
 
     @Test
     void unawaited_records_go_to_the_journal_thread_if_the_disk_is_slow() {
-        JournalJob job = job(OnLoop.WHEN_CALM);
+        JournalJob job = job(OnLoop.WHEN_IDLE);
         job.append(new Record.ChosenUpTo(5), PROMISED);
-        job.handOver();
+        job.flush();
         assertThat(job.hasWork()).isTrue();
     }
 }

@@ -32,7 +32,7 @@ class JournalWriterTest {
     }
 
     private void write() throws StorageException {
-        writer.handOver();
+        writer.flush();
         writer.write();
         writer.sync();
     }
@@ -96,7 +96,7 @@ class JournalWriterTest {
         write();
         writer.trim(5, 100, 0);
         writer.trim(4, 0, 0);
-        writer.handOver();
+        writer.flush();
         writer.write();
         assertThat(journal.trims).isEmpty();
         writer.sync();
@@ -142,20 +142,22 @@ class JournalWriterTest {
     void the_loop_is_woken_only_when_more_records_are_durable() throws StorageException {
         append(new Record.ChosenUpTo(5));
         write();
-        assertThat(journal.mailbox.hasMail()).as("no caller awaits the record").isFalse();
-        assertThat(writer.writer().vouchedUpTo()).isZero();
+        assertThat(journal.mailbox.hasEvents())
+                .as("no caller awaits the record")
+                .isFalse();
+        assertThat(writer.writer().durablyChosenUpTo()).isZero();
         writer.idle();
-        assertThat(journal.mailbox.hasMail()).isTrue();
-        assertThat(writer.writer().vouchedUpTo()).isEqualTo(5);
+        assertThat(journal.mailbox.hasEvents()).isTrue();
+        assertThat(writer.writer().durablyChosenUpTo()).isEqualTo(5);
 
         journal.mailbox.clearPoke();
         writer.idle();
-        assertThat(journal.mailbox.hasMail()).isFalse();
+        assertThat(journal.mailbox.hasEvents()).isFalse();
 
         append(new Record.Promised(PROMISED));
         writer.sync(2);
         write();
-        assertThat(journal.mailbox.hasMail()).isTrue();
+        assertThat(journal.mailbox.hasEvents()).isTrue();
         assertThat(writer.writer().position()).isEqualTo(2);
     }
 
@@ -172,7 +174,7 @@ class JournalWriterTest {
         journal.space = DiskSpace.PLENTY;
         writer.idle();
         assertThat(writer.writer().space().isFull()).isFalse();
-        assertThat(journal.mailbox.hasMail()).isTrue();
+        assertThat(journal.mailbox.hasEvents()).isTrue();
     }
 
     @Test

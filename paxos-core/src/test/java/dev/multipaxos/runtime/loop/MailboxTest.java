@@ -51,8 +51,8 @@ class MailboxTest {
         assertThat(add(Part.MEMBERS, 300)).isTrue();
         assertThat(add(Part.BULK, 100)).isTrue();
         assertThat(add(Part.BULK, 1)).isFalse();
-        assertThat(add(Part.ANSWERS, 200)).isTrue();
-        assertThat(add(Part.ANSWERS, 1)).isFalse();
+        assertThat(add(Part.RESPONSES, 200)).isTrue();
+        assertThat(add(Part.RESPONSES, 1)).isFalse();
         assertThat(add(Part.LOG, 50)).isTrue();
         assertThat(add(Part.LOG, 1)).isFalse();
         assertThat(mailbox.drain()).hasSize(5);
@@ -147,10 +147,10 @@ class MailboxTest {
     void an_event_wakes_the_loop_and_keeps_it_from_sleeping() {
         List<String> woken = new ArrayList<>();
         mailbox.wakeBy(() -> woken.add("woken"));
-        assertThat(mailbox.hasMail()).isFalse();
+        assertThat(mailbox.hasEvents()).isFalse();
         mailbox.add(new TestEvent(1, 1));
         assertThat(woken).hasSize(1);
-        assertThat(mailbox.hasMail()).isTrue();
+        assertThat(mailbox.hasEvents()).isTrue();
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.NodeListener;
+import dev.multipaxos.runtime.loop.TimeSource;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

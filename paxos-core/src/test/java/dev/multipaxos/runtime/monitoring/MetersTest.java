@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ class MetersTest {
     };
 
     private void work() {
-        meters.forced(meters.force());
+        meters.synced(meters.sync());
         meters.reportFsyncs();
         meters.applied(meters.apply(), 5, TWO);
         meters.applied(meters.apply(), 6, Value.NO_OP);
@@ -82,9 +82,9 @@ class MetersTest {
 
     @Test
     void an_operation_that_started_before_a_meter_was_added_is_not_reported() {
-        Meters.Begun begun = meters.force();
+        Meters.TimerSample begun = meters.sync();
         meters.add(meter);
-        meters.forced(begun);
+        meters.synced(begun);
         meters.reportFsyncs();
         assertThat(events).isEmpty();
     }
@@ -99,9 +99,9 @@ class MetersTest {
             }
         });
         meters.add(meter);
-        meters.forced(meters.force());
-        meters.forced(meters.force());
-        meters.forced(meters.force());
+        meters.synced(meters.sync());
+        meters.synced(meters.sync());
+        meters.synced(meters.sync());
         meters.reportFsyncs();
         assertThat(events).hasSize(3);
         assertThat(Thread.interrupted()).isFalse();

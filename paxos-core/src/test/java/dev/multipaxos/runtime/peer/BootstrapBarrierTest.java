@@ -6,7 +6,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -32,8 +32,8 @@ class BootstrapBarrierTest {
      * members have recorded the id of the node's data directory.
      */
     private BootstrapBarrier wait(int founders, boolean confirmed) {
-        List<Founder> members = IntStream.rangeClosed(1, founders)
-                .mapToObj(node -> new Founder(node, "host:" + node))
+        List<InitialMember> members = IntStream.rangeClosed(1, founders)
+                .mapToObj(node -> new InitialMember(node, "host:" + node))
                 .toList();
         int majority = founders / 2 + 1;
         BootstrapConfig founding =
@@ -52,10 +52,10 @@ class BootstrapBarrierTest {
         for (int founders = 1; founders <= 7; founders++) {
             BootstrapBarrier wait = wait(founders, false);
             int said = 0;
-            while (!wait.isOver()) {
+            while (!wait.isDone()) {
                 said++;
                 if (wait.agrees(said + 1, KNOWN)) {
-                    assertThat(wait.isOver()).as("before the record is durable").isFalse();
+                    assertThat(wait.isDone()).as("before the record is durable").isFalse();
                     wait.confirmed();
                 }
             }
@@ -82,27 +82,27 @@ class BootstrapBarrierTest {
     @Test
     void the_request_is_repeated_to_members_that_have_not_responded_until_a_majority_has() {
         BootstrapBarrier wait = wait(4, false);
-        wait.ask(ASK_NANOS - 1);
+        wait.sendRequests(ASK_NANOS - 1);
         assertThat(asked).isEmpty();
-        wait.ask(ASK_NANOS);
-        wait.ask(ASK_NANOS + 1);
+        wait.sendRequests(ASK_NANOS);
+        wait.sendRequests(ASK_NANOS + 1);
         assertThat(asked).containsExactly(2, 3, 4);
         wait.agrees(3, KNOWN);
-        wait.ask(2 * ASK_NANOS);
+        wait.sendRequests(2 * ASK_NANOS);
         assertThat(asked).containsExactly(2, 3, 4, 2, 4);
         wait.agrees(4, KNOWN);
-        wait.ask(3 * ASK_NANOS);
+        wait.sendRequests(3 * ASK_NANOS);
         wait.confirmed();
-        wait.ask(4 * ASK_NANOS);
+        wait.sendRequests(4 * ASK_NANOS);
         assertThat(asked).hasSize(5);
     }
 
     @Test
     void a_confirmed_storage_sends_no_requests() {
         BootstrapBarrier wait = wait(3, true);
-        wait.ask(10 * ASK_NANOS);
+        wait.sendRequests(10 * ASK_NANOS);
         assertThat(asked).isEmpty();
-        assertThat(wait.isOver()).isTrue();
+        assertThat(wait.isDone()).isTrue();
         assertThat(wait.awaited()).isEmpty();
     }
 

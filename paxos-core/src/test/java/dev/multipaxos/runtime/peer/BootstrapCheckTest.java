@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the comparison of two members' bootstrap configurations. */
 class BootstrapCheckTest {
-    private static final List<Founder> MEMBERS = List.of(new Founder(1, "a:1"), new Founder(2, "b:2"));
+    private static final List<InitialMember> MEMBERS =
+            List.of(new InitialMember(1, "a:1"), new InitialMember(2, "b:2"));
     private static final BootstrapConfig FOUNDING = new BootstrapConfig(1, 64, 1_000, 4_000, "majority", 2, 2, MEMBERS);
 
     @Test

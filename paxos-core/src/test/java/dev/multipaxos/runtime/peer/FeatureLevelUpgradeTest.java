@@ -9,7 +9,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.HelloCodec;
@@ -28,7 +28,7 @@ class FeatureLevelUpgradeTest {
             "majority",
             2,
             2,
-            List.of(new Founder(1, "a:1"), new Founder(2, "b:2"), new Founder(3, "c:3")));
+            List.of(new InitialMember(1, "a:1"), new InitialMember(2, "b:2"), new InitialMember(3, "c:3")));
 
     private final Set<Integer> connected = new TreeSet<>();
     private boolean usesEvents;

@@ -9,8 +9,8 @@ class FollowerFlowTest {
 
     private void serve(long fromSlot) {
         follower.onRequest(0);
-        follower.onAnswer(fromSlot, 2_000);
-        follower.onAnswer(fromSlot + 5, 2_000);
+        follower.onResponse(fromSlot, 2_000);
+        follower.onResponse(fromSlot + 5, 2_000);
     }
 
     /** Regression test for seed 166384933109272: a member waited forever for responses that it could not use. */

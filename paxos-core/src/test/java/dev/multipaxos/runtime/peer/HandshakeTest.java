@@ -10,7 +10,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.Envelope;
@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 class HandshakeTest {
 
-    private static final List<Founder> MEMBERS =
-            List.of(new Founder(1, "a:1"), new Founder(2, "b:2"), new Founder(3, "c:3"));
+    private static final List<InitialMember> MEMBERS =
+            List.of(new InitialMember(1, "a:1"), new InitialMember(2, "b:2"), new InitialMember(3, "c:3"));
     private static final BootstrapConfig FOUNDING =
             new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
 
@@ -199,7 +199,8 @@ class HandshakeTest {
 
     @Test
     void a_bootstrap_mismatch_lists_each_difference_and_shows_the_values_of_both_nodes() {
-        List<Founder> moved = List.of(new Founder(1, "a:1"), new Founder(2, "b:22"), new Founder(4, "d:4"));
+        List<InitialMember> moved =
+                List.of(new InitialMember(1, "a:1"), new InitialMember(2, "b:22"), new InitialMember(4, "d:4"));
         BootstrapConfig other = new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "flexible", 3, 1, moved);
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
@@ -217,7 +218,7 @@ class HandshakeTest {
                 "majority",
                 2,
                 2,
-                List.of(new Founder(1, "A:1"), MEMBERS.get(1), MEMBERS.get(2)));
+                List.of(new InitialMember(1, "A:1"), MEMBERS.get(1), MEMBERS.get(2)));
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
                 "member 1 A:1 at node 2, a:1 at node 1. The two are equivalent",
@@ -411,8 +412,8 @@ class HandshakeTest {
                 known.storageId(),
                 known.bootCount(),
                 known.position(),
-                known.foundingRecord(),
-                known.lifeId());
+                known.bootstrapRecord(),
+                known.incarnationId());
         assertRefused(judge(0, unknown), "version 7", "this node speaks 1");
         assertRefused(judge(0, new Hello.Client(7, 0, 1)), "version 7", "this node speaks 1");
     }

@@ -57,14 +57,14 @@ class SessionTableTest {
                 seen.add(verdict);
                 if (verdict == Sessions.Verdict.EXECUTE) {
                     Bytes answer = Bytes.wrap(new byte[random.nextInt(200)]);
-                    sessions.answer(session, sequence, answer);
+                    sessions.putResult(session, sequence, answer);
                 } else if (verdict == Sessions.Verdict.REPEATED) {
                     seen.add(sessions.remembered(session, sequence));
                 }
             }
         }
         seen.add(sessions.count());
-        seen.add(sessions.answerBytes());
+        seen.add(sessions.resultBytes());
         seen.add(sessions.logTimeMillis());
         return seen;
     }
@@ -156,7 +156,7 @@ class SessionTableTest {
         sessions.beginBatch(1, 100);
         long session = sessions.open();
         for (long sequence : sequences) {
-            sessions.answer(session, sequence, Bytes.utf8("answer"));
+            sessions.putResult(session, sequence, Bytes.utf8("answer"));
         }
         return sessions;
     }
@@ -168,14 +168,14 @@ class SessionTableTest {
         for (boolean isFromEntries : new boolean[] {false, true}) {
             Sessions other = new Sessions(RULES);
             other.beginBatch(7, 50);
-            other.answer(other.open(), 1, Bytes.EMPTY);
+            other.putResult(other.open(), 1, Bytes.EMPTY);
             if (isFromEntries) {
                 other.restore(original.takeAll());
             } else {
                 other.restore(header(table), new ByteArrayInputStream(written(table)));
             }
             assertThat(other.ids()).isEqualTo(original.ids());
-            assertThat(other.answerBytes()).isEqualTo(original.answerBytes());
+            assertThat(other.resultBytes()).isEqualTo(original.resultBytes());
             assertThat(other.logTimeMillis()).isEqualTo(100);
         }
     }
@@ -197,8 +197,8 @@ class SessionTableTest {
         for (long second : new long[] {1, 1L + RULES.window()}) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             SessionTable.write(new SnapshotPart.Session(7, 100, 1, 2), out);
-            SessionTable.write(new SnapshotPart.Answer(1, Bytes.EMPTY), out);
-            SessionTable.write(new SnapshotPart.Answer(second, Bytes.EMPTY), out);
+            SessionTable.write(new SnapshotPart.CachedResult(1, Bytes.EMPTY), out);
+            SessionTable.write(new SnapshotPart.CachedResult(second, Bytes.EMPTY), out);
             assertThatThrownBy(() -> new Sessions(RULES)
                             .restore(
                                     new SnapshotPart.Header(1, 100, 0, 1, 1),
@@ -216,7 +216,7 @@ class SessionTableTest {
     void results_may_fill_the_byte_limit_exactly() {
         Sessions sessions = new Sessions(RULES);
         sessions.beginBatch(1, 100);
-        sessions.answer(sessions.open(), 1, Bytes.wrap(new byte[2_000 - Sessions.ANSWER_OVERHEAD_BYTES]));
-        assertThat(sessions.answerBytes()).isEqualTo(RULES.answerBytesMax());
+        sessions.putResult(sessions.open(), 1, Bytes.wrap(new byte[2_000 - Sessions.RESULT_OVERHEAD_BYTES]));
+        assertThat(sessions.resultBytes()).isEqualTo(RULES.resultBytesMax());
     }
 }

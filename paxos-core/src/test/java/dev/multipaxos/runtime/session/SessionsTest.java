@@ -50,7 +50,7 @@ class SessionsTest {
 
     private void execute(long session, long sequence, long acknowledgedBelow, Bytes answer) {
         assertThat(judge(session, sequence, acknowledgedBelow)).isEqualTo(Verdict.EXECUTE);
-        sessions.answer(session, sequence, answer);
+        sessions.putResult(session, sequence, answer);
     }
 
     private Bytes remembered(long session, long sequence) {
@@ -126,9 +126,9 @@ class SessionsTest {
         execute(session, 1, 1);
 
         sessions.acknowledge(session, Sessions.graceMarker(0));
-        assertThat(sessions.answerBytes()).isPositive();
+        assertThat(sessions.resultBytes()).isPositive();
         sessions.acknowledge(session, 2);
-        assertThat(sessions.answerBytes()).isZero();
+        assertThat(sessions.resultBytes()).isZero();
     }
 
     @Test
@@ -292,7 +292,7 @@ class SessionsTest {
         assertThat(judge(small, 1, 1)).isEqualTo(Verdict.REPEATED);
         assertThat(judge(asking, 1, 1)).isEqualTo(Verdict.REPEATED);
         assertThat(judge(asking, 2, 1)).isEqualTo(Verdict.REPEATED);
-        assertThat(sessions.answerBytes()).isEqualTo(100 + 3_000 + 1_000 + 3 * Sessions.ANSWER_OVERHEAD_BYTES);
+        assertThat(sessions.resultBytes()).isEqualTo(100 + 3_000 + 1_000 + 3 * Sessions.RESULT_OVERHEAD_BYTES);
     }
 
     @Test
@@ -324,7 +324,7 @@ class SessionsTest {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1, Bytes.EMPTY);
-        assertThat(sessions.answerBytes()).isEqualTo(Sessions.ANSWER_OVERHEAD_BYTES);
+        assertThat(sessions.resultBytes()).isEqualTo(Sessions.RESULT_OVERHEAD_BYTES);
     }
 
     @Test
@@ -334,19 +334,19 @@ class SessionsTest {
         execute(session, 1, 1, bytes(100));
         execute(session, 2, 1, bytes(10));
         execute(session, 3, 2, Bytes.EMPTY);
-        assertThat(sessions.answerBytes()).isEqualTo(10 + 2 * Sessions.ANSWER_OVERHEAD_BYTES);
+        assertThat(sessions.resultBytes()).isEqualTo(10 + 2 * Sessions.RESULT_OVERHEAD_BYTES);
         sessions.close(session);
-        assertThat(sessions.answerBytes()).isZero();
+        assertThat(sessions.resultBytes()).isZero();
 
         execute(sessions.open(), 1, 1, bytes(100));
         batch(5_000);
-        assertThat(sessions.answerBytes()).isZero();
+        assertThat(sessions.resultBytes()).isZero();
 
         execute(sessions.open(), 1, 1, bytes(100));
         for (int others = 0; others < 3; others++) {
             sessions.open();
         }
-        assertThat(sessions.answerBytes()).isZero();
+        assertThat(sessions.resultBytes()).isZero();
     }
 
     @Test
@@ -373,7 +373,7 @@ class SessionsTest {
         sessions.capture().writeTo(written);
         Sessions restored = new Sessions(new SessionRules(1_000, WINDOW, 3, ANSWERS_BYTES));
         restored.restore(new SnapshotPart.Header(1, 0, 0, 1, 1), new ByteArrayInputStream(written.toByteArray()));
-        assertThat(restored.answerBytes()).isEqualTo(sessions.answerBytes());
+        assertThat(restored.resultBytes()).isEqualTo(sessions.resultBytes());
     }
 
     @Test

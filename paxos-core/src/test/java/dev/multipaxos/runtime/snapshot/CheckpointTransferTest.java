@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.checkpoint.CapturedCheckpoint;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
@@ -18,6 +17,7 @@ import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.SessionTable;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.stored.CheckpointManifest;
@@ -94,9 +94,9 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
         int senderBytes = random.nextInt(50, 1_000);
         requests.clear();
         fetched = 0;
-        incoming.ask(nanos);
+        incoming.requestChunks(nanos);
         try (SnapshotStore.Reader reader = requireNonNull(sender.open(id))) {
-            for (int step = 0; !incoming.isWhole() && fetched < bytesMax; step++) {
+            for (int step = 0; !incoming.isComplete() && fetched < bytesMax; step++) {
                 assertThat(step).isLessThan(100_000);
                 if (requests.isEmpty()) {
                     assertThat(lossPercent > 0 || incoming.hasLocalWork())

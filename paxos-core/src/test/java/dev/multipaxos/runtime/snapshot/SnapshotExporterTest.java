@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.ArrayList;
@@ -26,19 +26,19 @@ class SnapshotExporterTest {
     private final SnapshotExporter copies =
             new SnapshotExporter(1, store, throttle, 1_000, leases, releases::incrementAndGet, copied::add);
 
-    private Operate part(int maxBytes) {
-        return new Operate(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), 0, maxBytes);
+    private AdminRequest part(int maxBytes) {
+        return new AdminRequest(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), 0, maxBytes);
     }
 
     @Test
     void an_export_throttled_by_peer_transfers_stays_open_while_it_is_polled() {
         throttle.take(60_000); // A transfer to a peer uses a full minute of the permitted bandwidth.
         for (int second = 1; second < 60; second += 20) {
-            assertThat(copies.answer(part(100), second * SECOND).status()).isEqualTo(Status.OVERLOADED);
+            assertThat(copies.handle(part(100), second * SECOND).status()).isEqualTo(Status.OVERLOADED);
             copies.step(second * SECOND);
         }
         assertThat(store.openReaders).isOne();
-        assertThat(copies.answer(part(100), 61 * SECOND).body().length()).isEqualTo(100);
+        assertThat(copies.handle(part(100), 61 * SECOND).body().length()).isEqualTo(100);
 
         copies.step(91 * SECOND);
         assertThat(store.openReaders).isZero();
@@ -46,13 +46,14 @@ class SnapshotExporterTest {
     }
 
     private void copy(Lease lease, long offset, int second) {
-        Operate part = new Operate(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, 100, lease);
-        assertThat(copies.answer(part, second * SECOND).status()).isEqualTo(Status.OK);
+        AdminRequest part =
+                new AdminRequest(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, 100, lease);
+        assertThat(copies.handle(part, second * SECOND).status()).isEqualTo(Status.OK);
         copies.step(second * SECOND);
     }
 
     private void send(Task task, Lease lease, int second) {
-        leases.answer(new Operate(1, task, 0, 0, 0, 0, 0, 0, lease), second * SECOND);
+        leases.handle(new AdminRequest(1, task, 0, 0, 0, 0, 0, 0, lease), second * SECOND);
         copies.step(second * SECOND);
     }
 
@@ -125,30 +126,31 @@ class SnapshotExporterTest {
 
     @Test
     void a_request_for_zero_bytes_returns_one_byte_instead_of_failing() {
-        assertThat(copies.answer(part(0), 0).body().length()).isOne();
+        assertThat(copies.handle(part(0), 0).body().length()).isOne();
     }
 
     @Test
     void finished_or_unused_exports_do_not_delay_the_next_export() {
-        assertThat(copies.answer(part(100), 0).status()).isEqualTo(Status.OK); // This export stays active.
+        assertThat(copies.handle(part(100), 0).status()).isEqualTo(Status.OK); // This export stays active.
         for (int slot = 10; slot < 30; slot++) {
             SnapshotStore.Id next = store.put(slot, new byte[8]);
-            assertThat(copies.answer(new Operate(Task.SNAPSHOT, 0, slot), slot * SECOND)
+            assertThat(copies.handle(new AdminRequest(Task.SNAPSHOT, 0, slot), slot * SECOND)
                             .status())
                     .isEqualTo(Status.OK);
             if (slot >= 20) {
-                Operate whole = new Operate(1, Task.SNAPSHOT_PART, 0, slot, next.bytes(), next.checksum(), 0, 100);
-                assertThat(copies.answer(whole, slot * SECOND).status()).isEqualTo(Status.OK);
+                AdminRequest whole =
+                        new AdminRequest(1, Task.SNAPSHOT_PART, 0, slot, next.bytes(), next.checksum(), 0, 100);
+                assertThat(copies.handle(whole, slot * SECOND).status()).isEqualTo(Status.OK);
             }
         }
         assertThat(store.openReaders).isEqualTo(4);
-        assertThat(copies.answer(part(100), 30 * SECOND).status()).isEqualTo(Status.OK);
+        assertThat(copies.handle(part(100), 30 * SECOND).status()).isEqualTo(Status.OK);
     }
 
     @Test
     void an_export_is_rate_limited() {
-        assertThat(copies.answer(part(1_000), 0).status()).isEqualTo(Status.OK);
-        assertThat(copies.answer(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
-        assertThat(copies.answer(part(1_000), SECOND).status()).isEqualTo(Status.OK);
+        assertThat(copies.handle(part(1_000), 0).status()).isEqualTo(Status.OK);
+        assertThat(copies.handle(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
+        assertThat(copies.handle(part(1_000), SECOND).status()).isEqualTo(Status.OK);
     }
 }

@@ -160,7 +160,7 @@ class SnapshotVerificationTest {
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);
         store.unverified = store.put(5, new byte[10]);
-        return new SnapshottingNode(store, RETENTION, NEW).job.endTrial(false, 3);
+        return new SnapshottingNode(store, RETENTION, NEW).job.resolveUnverified(false, 3);
     }
 
     @Test
@@ -212,7 +212,7 @@ class SnapshotVerificationTest {
         node.snapshotAt(5);
         FutureTask<Boolean> settling = waitingStep(node.job);
         node.snapshots().onDiskSpace(true);
-        node.snapshots().sweep();
+        node.snapshots().startIfDue();
         assertThat(settling.get()).isTrue();
         assertThat(store.onTrial(1)).isNull();
 

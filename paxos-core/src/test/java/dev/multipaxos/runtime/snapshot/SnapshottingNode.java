@@ -30,9 +30,9 @@ import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.session.ClientSession;
@@ -182,7 +182,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     }
 
     void sweep() throws StorageException {
-        snapshots.sweep();
+        snapshots.startIfDue();
         work();
     }
 
@@ -191,7 +191,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         RequestBudget requestBudget = new RequestBudget(10, 1_000);
         assertThat(requestBudget.enter(1, 0)).isTrue();
         SnapshotCall call = new SnapshotCall(1, requestBudget);
-        snapshots.ask(call);
+        snapshots.requestSnapshot(call);
         return call.future();
     }
 
@@ -218,7 +218,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     }
 
     void runApplier() {
-        apply.handOver();
+        apply.flush();
         apply.work(Integer.MAX_VALUE);
     }
 
@@ -256,7 +256,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     public void onListenerEvent(Consumer<NodeListener> event) {}
 
     @Override
-    public void onNotAnswered(ReadTask read) {}
+    public void onReadDiscarded(ReadTask read) {}
 
     @Override
     public void onOpenSessions(List<Long> ids) {}

@@ -86,7 +86,7 @@ class DiscoveryRulesTest {
         assertThat(decision.getClass().getSimpleName()).isEqualTo(expected);
         if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
             assertThat(bootstrap.node()).isEqualTo(1);
-            assertThat(BootstrapConfigCodec.decode(bootstrap.foundingRecord())).isEqualTo(RECORD.withName("meta"));
+            assertThat(BootstrapConfigCodec.decode(bootstrap.bootstrapRecord())).isEqualTo(RECORD.withName("meta"));
         }
     }
 }

@@ -43,7 +43,7 @@ public final class ContentCipher {
     public void encrypt(Encryption how, long number, ByteBuffer head, ByteBuffer buffer, int at, int length)
             throws StorageException {
         try {
-            begun(Cipher.ENCRYPT_MODE, how, number, head)
+            initCipher(Cipher.ENCRYPT_MODE, how, number, head)
                     .doFinal(buffer.slice(at, length), buffer.slice(at, length + TAG_BYTES));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("a piece of " + length + " bytes could not be encrypted", e);
@@ -64,7 +64,7 @@ public final class ContentCipher {
     public boolean decrypt(Encryption how, long number, ByteBuffer head, ByteBuffer source, ByteBuffer target)
             throws StorageException {
         try {
-            begun(Cipher.DECRYPT_MODE, how, number, head).doFinal(source, target);
+            initCipher(Cipher.DECRYPT_MODE, how, number, head).doFinal(source, target);
             return true;
         } catch (AEADBadTagException e) {
             return false;
@@ -73,7 +73,7 @@ public final class ContentCipher {
         }
     }
 
-    private Cipher begun(int mode, Encryption how, long number, ByteBuffer head)
+    private Cipher initCipher(int mode, Encryption how, long number, ByteBuffer head)
             throws StorageException, GeneralSecurityException {
         Cipher made = cipher;
         if (made == null) {

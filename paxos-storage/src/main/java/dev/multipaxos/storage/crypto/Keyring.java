@@ -55,11 +55,12 @@ public final class Keyring {
     private final boolean required;
     private final String path;
     private final Executor background;
-    private final AtomicBoolean asking = new AtomicBoolean(); // Whether a background reload is in progress.
+    private final AtomicBoolean reloadingInBackground =
+            new AtomicBoolean(); // Whether a background reload is in progress.
     private final Map<String, SecretKey> known = new ConcurrentHashMap<>(); // Keyed by id.
     private final FileKeys files;
     private final Object reloading = new Object();
-    private volatile long askedNanos = System.nanoTime();
+    private volatile long lastReloadNanos = System.nanoTime();
     private volatile String problem = ""; // Why the last reload failed.
     private volatile @Nullable String current; // The id of the key for new files; null if they are not encrypted.
     private volatile @Nullable Encryption segment; // The encryption parameters of the newest segment.
@@ -100,10 +101,10 @@ public final class Keyring {
      * unchanged.
      */
     public void choose() throws StorageException {
-        current = source == null ? null : ask(source);
+        current = source == null ? null : loadCurrent(source);
     }
 
-    private @Nullable String ask(StorageKeys keys) throws StorageException {
+    private @Nullable String loadCurrent(StorageKeys keys) throws StorageException {
         String id;
         boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {
@@ -149,15 +150,15 @@ public final class Keyring {
      * key file is being edited. The reloaded key applies to the files that are created afterwards.
      */
     public void reloadInBackground() {
-        if (source != null && asking.compareAndSet(false, true)) {
-            askedNanos = System.nanoTime();
+        if (source != null && reloadingInBackground.compareAndSet(false, true)) {
+            lastReloadNanos = System.nanoTime();
             background.execute(() -> {
                 try {
                     reload();
                 } catch (StorageException e) { // status() reports the failure, and the node logs it.
                     LOG.debug("{}: new files are {}", path, newFiles(), e);
                 } finally {
-                    asking.set(false);
+                    reloadingInBackground.set(false);
                 }
             });
         }
@@ -169,7 +170,7 @@ public final class Keyring {
      */
     public void poll() {
         long interval = source instanceof KeyFile ? FILE_POLL_NANOS : SERVICE_POLL_NANOS;
-        if (source != null && System.nanoTime() - askedNanos >= interval) {
+        if (source != null && System.nanoTime() - lastReloadNanos >= interval) {
             reloadInBackground();
         }
     }
@@ -189,7 +190,7 @@ public final class Keyring {
         }
         synchronized (reloading) { // An older response must never replace a newer one.
             try {
-                current = ask(keys);
+                current = loadCurrent(keys);
             } catch (StorageException e) {
                 problem = StorageErrors.keyProblem(e);
                 throw e;
@@ -244,7 +245,7 @@ public final class Keyring {
         if (source == null) {
             return EncryptionStatus.NONE;
         }
-        boolean hangs = asking.get() && System.nanoTime() - askedNanos >= RESPONSE_NANOS_MAX;
+        boolean hangs = reloadingInBackground.get() && System.nanoTime() - lastReloadNanos >= RESPONSE_NANOS_MAX;
         return files.status(current, hangs ? path + ": the source of its keys does not respond" : problem);
     }
 
@@ -269,9 +270,9 @@ public final class Keyring {
 
     /** {@return the encryption parameters for the new active segment; null if it is not to be encrypted} */
     public @Nullable Encryption beginSegment() {
-        Encryption begun = begin();
-        segment = begun;
-        return begun;
+        Encryption started = begin();
+        segment = started;
+        return started;
     }
 
     /**

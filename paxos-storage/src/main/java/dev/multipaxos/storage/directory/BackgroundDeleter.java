@@ -88,7 +88,7 @@ public final class BackgroundDeleter {
             int step = SegmentHeader.roundUp(Math.max(1, Math.min(STEP_BYTES, file.size() / 16)));
             for (long size = file.size() - step; size > 0 && !closing; size -= step) {
                 file.truncate(size);
-                file.force(true); // Without this fsync, the file system would merge the truncation steps.
+                file.sync(true); // Without this fsync, the file system would merge the truncation steps.
             }
         } catch (IOException e) {
             LOG.debug("{}: could not be truncated in steps, and is deleted directly", disk.describe(name), e);

@@ -74,7 +74,7 @@ public final class DiskReserve implements SpareSpace {
     }
 
     /** {@return whether the reserve has its full size} Does not block. */
-    boolean isWhole() {
+    boolean isFull() {
         return size == wholeBytes;
     }
 
@@ -123,7 +123,7 @@ public final class DiskReserve implements SpareSpace {
      * @param cancelled checked between two writes; returns true to abort
      */
     synchronized void make(BooleanSupplier cancelled) throws IOException {
-        if (!isWhole()) {
+        if (!isFull()) {
             replace(wholeBytes, cancelled);
         }
     }
@@ -140,7 +140,7 @@ public final class DiskReserve implements SpareSpace {
         boolean done = false;
         try (DiskFile file = disk.create(temporary)) {
             if (Writes.preallocate(disk, temporary, file, bytes, cancelled)) {
-                file.force(true);
+                file.sync(true);
                 done = true;
             }
         } finally {
@@ -250,7 +250,7 @@ public final class DiskReserve implements SpareSpace {
             try (DiskFile file = disk.open(FILE, true)) {
                 file.truncate(bytes);
                 size = bytes;
-                file.force(true); // The file system reuses the space only after the truncation is durable.
+                file.sync(true); // The file system reuses the space only after the truncation is durable.
             }
         }
     }

@@ -67,7 +67,7 @@ final class KeyCheck {
     }
 
     private void check(SnapshotName snapshot, long cluster) throws StorageException {
-        boolean isRead = snapshot.kind() == SnapshotName.Kind.COUNTS || snapshot.kind() == SnapshotName.Kind.ON_TRIAL;
+        boolean isRead = snapshot.kind() == SnapshotName.Kind.COUNTS || snapshot.kind() == SnapshotName.Kind.UNVERIFIED;
         SnapshotLayout layout = isRead || keys.isUsed() ? SnapshotLayout.ofHeader(disk, snapshot, cluster) : null;
         if (layout == null) {
             return;

@@ -48,7 +48,7 @@ public final class SegmentPreallocator {
     private final BackgroundDeleter backgroundDeleter;
 
     // The following fields are guarded by this.
-    private boolean asked; // Whether a preallocation was scheduled and has not started yet.
+    private boolean scheduled; // Whether a preallocation was scheduled and has not started yet.
     private boolean making;
     // Whether the last attempt failed. If so, attempts pause, so as not to fill the disk repeatedly.
     private boolean failed;
@@ -92,10 +92,10 @@ public final class SegmentPreallocator {
     /** Schedules the creation of the next segment and of the reserve, unless they already exist. */
     public void prepare() {
         synchronized (this) {
-            if (asked || making || failed || closing || isPrepared()) {
+            if (scheduled || making || failed || closing || isPrepared()) {
                 return;
             }
-            asked = true;
+            scheduled = true;
         }
         long segment = StorageDirectory.nonZero(random);
         background.execute(() -> make(segment));
@@ -107,7 +107,7 @@ public final class SegmentPreallocator {
      * reserve.
      */
     public boolean needsWholeReserve(long journalBytes) {
-        return journalBytes > DiskReserve.MINIMAL_SEGMENT_BYTES / 2 && !diskReserve.isWhole();
+        return journalBytes > DiskReserve.MINIMAL_SEGMENT_BYTES / 2 && !diskReserve.isFull();
     }
 
     /**
@@ -120,7 +120,7 @@ public final class SegmentPreallocator {
     }
 
     private synchronized boolean isPrepared() {
-        return !ready.isEmpty() && diskReserve.isWhole();
+        return !ready.isEmpty() && diskReserve.isFull();
     }
 
     /**
@@ -149,10 +149,10 @@ public final class SegmentPreallocator {
     private void make(long segment) {
         boolean wanted;
         synchronized (this) {
-            if (!asked) {
+            if (!scheduled) {
                 return; // The storage thread needed a segment before this task started, and cancelled the task.
             }
-            asked = false;
+            scheduled = false;
             wanted = ready.isEmpty();
             making = wanted;
         }
@@ -202,7 +202,7 @@ public final class SegmentPreallocator {
     }
 
     private void makeReserve() {
-        boolean done = diskReserve.isWhole();
+        boolean done = diskReserve.isFull();
         try {
             if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // Leave space for the metadata files.
                 diskReserve.make(() -> closing);
@@ -236,7 +236,7 @@ public final class SegmentPreallocator {
     public Spare take(int bytesMin) throws IOException {
         Spare spare;
         synchronized (this) {
-            asked = false;
+            scheduled = false;
             while (making && ready.isEmpty()) {
                 try {
                     wait();
@@ -296,7 +296,7 @@ public final class SegmentPreallocator {
         boolean done = false;
         try {
             if (Writes.preallocate(disk, name, file, size, () -> closing)) {
-                file.force(true);
+                file.sync(true);
                 disk.syncDirectory();
                 done = true;
             }
@@ -333,7 +333,7 @@ public final class SegmentPreallocator {
             disk.syncDirectory();
             file = disk.open(name, true);
             Writes.all(file, SegmentHeader.waiting(identityFile, segment, bytes).encode(), 0);
-            file.force(false);
+            file.sync(false);
             disk.rename(name, finished);
             name = finished;
             disk.syncDirectory();

@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.directory;
 
-import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.spi.StorageException;
@@ -8,6 +7,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.util.FileErrors;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

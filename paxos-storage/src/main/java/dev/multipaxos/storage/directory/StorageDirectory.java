@@ -115,17 +115,17 @@ public final class StorageDirectory {
     }
 
     /** Opens the locked directory, and returns true if this call formatted it. */
-    public boolean open(int node, Bytes foundingRecord) throws IOException {
+    public boolean open(int node, Bytes bootstrapRecord) throws IOException {
         keyring.choose();
         boolean formatted = !disk.list().contains(IdentityFile.FILE);
         if (formatted) {
             checkUnused(disk.list());
-            format(node, foundingRecord);
+            format(node, bootstrapRecord);
         }
         List<String> names = disk.list();
         RedundantFile.Content identity = identityFile(disk, IdentityFile.FORMAT).read();
         IdentityFile found = IdentityFile.decode(identity);
-        checkOwner(found, node, foundingRecord);
+        checkOwner(found, node, bootstrapRecord);
         if (!names.contains(Manifest.FILE)) {
             throw StorageErrors.missing(disk.describe(Manifest.FILE), "it lists the segments of the journal");
         }
@@ -171,23 +171,23 @@ public final class StorageDirectory {
     }
 
     /** Durably replaces the founding record (the bootstrap configuration). */
-    public void foundAnew(Bytes foundingRecord) throws IOException {
+    public void replaceBootstrapConfig(Bytes bootstrapRecord) throws IOException {
         IdentityFile before = owner();
         IdentityFile next = new IdentityFile(
-                before.node(), before.storageId(), before.formattedWith(), foundingRecord, before.required());
+                before.node(), before.storageId(), before.formattedWith(), bootstrapRecord, before.required());
         write(next);
         identityFile = next;
         LOG.info(
                 "{}: bootstrapped again, as cluster {}",
                 path(),
-                Long.toHexString(IdentityFile.cluster(foundingRecord)));
+                Long.toHexString(IdentityFile.cluster(bootstrapRecord)));
     }
 
     /** Durably records the requirements for opening the directory, such as a minimum version of the library. */
     public void require(Bytes few) throws IOException {
         IdentityFile before = owner();
         IdentityFile next = new IdentityFile(
-                before.node(), before.storageId(), before.formattedWith(), before.replacedFounding(), few);
+                before.node(), before.storageId(), before.formattedWith(), before.replacedBootstrapRecord(), few);
         write(next);
         identityFile = next;
     }
@@ -232,14 +232,14 @@ public final class StorageDirectory {
         }
     }
 
-    private void format(int node, Bytes foundingRecord) throws IOException {
+    private void format(int node, Bytes bootstrapRecord) throws IOException {
         for (String name : disk.list()) {
             if (isOurs(name)) {
                 disk.delete(name);
             }
         }
         disk.syncDirectory();
-        IdentityFile fresh = new IdentityFile(node, nonZero(random), foundingRecord);
+        IdentityFile fresh = new IdentityFile(node, nonZero(random), bootstrapRecord);
         long segment = nonZero(random);
         SegmentHeader header = new SegmentHeader(
                 node,
@@ -257,7 +257,7 @@ public final class StorageDirectory {
         try (DiskFile file = disk.create(Segment.name(segment))) {
             Writes.zeros(file, 0, header.bytes());
             Writes.all(file, header.encode(), 0);
-            file.force(true);
+            file.sync(true);
         }
         disk.syncDirectory();
         manifestFile().write(Manifest.first(fresh.storageId(), segment).encode());
@@ -265,7 +265,7 @@ public final class StorageDirectory {
         LOG.info("{}: formatted for node {}, storage id {}", path(), node, Long.toHexString(fresh.storageId()));
     }
 
-    private void checkOwner(IdentityFile found, int node, Bytes foundingRecord) throws StorageException {
+    private void checkOwner(IdentityFile found, int node, Bytes bootstrapRecord) throws StorageException {
         if (found.node() != node) {
             throw new StorageException(
                     Code.FOREIGN,
@@ -273,13 +273,13 @@ public final class StorageDirectory {
                             + ". Give each node its own directory.",
                     null);
         }
-        if (!found.foundingRecord().equals(foundingRecord)) {
+        if (!found.bootstrapRecord().equals(bootstrapRecord)) {
             throw new StorageException(
                     Code.FOREIGN,
                     path() + " was bootstrapped as cluster "
-                            + Long.toHexString(IdentityFile.cluster(found.foundingRecord()))
+                            + Long.toHexString(IdentityFile.cluster(found.bootstrapRecord()))
                             + ", but this node was started with different members, quorums or limits, which define"
-                            + " cluster " + Long.toHexString(IdentityFile.cluster(foundingRecord))
+                            + " cluster " + Long.toHexString(IdentityFile.cluster(bootstrapRecord))
                             + ". Start it with the configuration that the cluster was bootstrapped with.",
                     null);
         }

@@ -105,7 +105,7 @@ public final class TailCopy {
             if (reserved == null) {
                 Writes.zeros(file, written, bytes);
             }
-            file.force(true);
+            file.sync(true);
         }
         disk.syncDirectory();
         directory.replaceManifest(directory.manifest().with(id, old.position(to)));
@@ -165,7 +165,7 @@ public final class TailCopy {
     public void cutOff(Segment left, long end) throws IOException {
         try (DiskFile file = disk.open(left.name, true)) {
             file.truncate(SegmentHeader.roundUp(end));
-            file.force(true);
+            file.sync(true);
         }
     }
 }

@@ -128,7 +128,7 @@ final class DirectFile implements DiskFile {
     }
 
     @Override
-    public void force(boolean metadata) {
+    public void sync(boolean metadata) {
         throw new UnsupportedOperationException("opened for reading");
     }
 

@@ -162,7 +162,7 @@ final class DirectWrites implements DiskFile {
     }
 
     @Override
-    public void force(boolean metadata) throws IOException {
+    public void sync(boolean metadata) throws IOException {
         channel.force(metadata); // Direct I/O still needs an fsync, because the device has its own cache.
     }
 

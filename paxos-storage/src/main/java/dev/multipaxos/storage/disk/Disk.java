@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A directory, with exactly the operations that the storage needs. Files are identified by their name in the directory.
  *
- * <p>File content is not durable until {@link DiskFile#force} is called. Changes to names ({@link #create}, {@link
+ * <p>File content is not durable until {@link DiskFile#sync} is called. Changes to names ({@link #create}, {@link
  * #rename}, {@link #delete}) are not durable until {@link #syncDirectory} is called. The storage expects no stronger
  * guarantees from any implementation.
  */

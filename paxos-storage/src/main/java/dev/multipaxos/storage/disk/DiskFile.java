@@ -55,5 +55,5 @@ public interface DiskFile extends Closeable {
      * @throws IOException if the sync fails; the bytes written since the last sync are then in an unknown state, even
      *     if a later sync succeeds
      */
-    void force(boolean metadata) throws IOException;
+    void sync(boolean metadata) throws IOException;
 }

@@ -307,7 +307,7 @@ public final class FileSystemDisk implements Disk {
         }
 
         @Override
-        public void force(boolean metadata) throws IOException {
+        public void sync(boolean metadata) throws IOException {
             channel.force(metadata);
         }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param storageId a random number, not 0
  * @param formattedWith the bootstrap configuration at the time of formatting. The CRCs of the journal's records are
  *     seeded with a hash of this configuration
- * @param replacedFounding the bootstrap configuration that replaced {@code formattedWith}; null if the configuration
+ * @param replacedBootstrapRecord the bootstrap configuration that replaced {@code formattedWith}; null if the configuration
  *     never changed
  * @param required the requirements for opening the directory (such as a minimum library version), as bytes that the
  *     storage does not interpret; empty if there are none
@@ -29,13 +29,13 @@ public record IdentityFile(
         int node,
         long storageId,
         Bytes formattedWith,
-        @Nullable Bytes replacedFounding,
+        @Nullable Bytes replacedBootstrapRecord,
         Bytes required) {
     public static final String FILE = "IDENTITY";
     public static final int FORMAT = 3;
 
     private static final int FORMAT_AS_FORMATTED = 1;
-    private static final int FORMAT_REPLACED_FOUNDING = 2;
+    private static final int FORMAT_REPLACED_BOOTSTRAP = 2;
     public static final long MAGIC = 0x544E45444958504DL; // "MPXIDENT" in the file
 
     public IdentityFile(int node, long storageId, Bytes formattedWith) {
@@ -43,8 +43,8 @@ public record IdentityFile(
     }
 
     /** {@return the effective bootstrap configuration} */
-    public Bytes foundingRecord() {
-        return replacedFounding == null ? formattedWith : replacedFounding;
+    public Bytes bootstrapRecord() {
+        return replacedBootstrapRecord == null ? formattedWith : replacedBootstrapRecord;
     }
 
     /** {@return the lowest file format that can hold this identity} */
@@ -52,7 +52,7 @@ public record IdentityFile(
         if (required.length() > 0) {
             return FORMAT;
         }
-        return replacedFounding == null ? FORMAT_AS_FORMATTED : FORMAT_REPLACED_FOUNDING;
+        return replacedBootstrapRecord == null ? FORMAT_AS_FORMATTED : FORMAT_REPLACED_BOOTSTRAP;
     }
 
     /** {@return the cluster id used in the files: the first eight bytes of the SHA-256 of {@code formattedWith}} */
@@ -60,10 +60,10 @@ public record IdentityFile(
         return cluster(formattedWith);
     }
 
-    public static long cluster(Bytes foundingRecord) {
+    public static long cluster(Bytes bootstrapRecord) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(foundingRecord.toByteBuffer());
+            digest.update(bootstrapRecord.toByteBuffer());
             return ByteBuffer.wrap(digest.digest()).getLong();
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
@@ -73,13 +73,13 @@ public record IdentityFile(
     public ByteBuffer encode() {
         int format = format();
         int length = 20 + formattedWith.length();
-        length += format == FORMAT_AS_FORMATTED ? 0 : 4 + foundingRecord().length();
+        length += format == FORMAT_AS_FORMATTED ? 0 : 4 + bootstrapRecord().length();
         length += format == FORMAT ? 4 + required.length() : 0;
         ByteBuffer payload = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
         payload.putInt(node).putInt(0).putLong(storageId);
         put(payload, formattedWith);
         if (format != FORMAT_AS_FORMATTED) {
-            put(payload, foundingRecord());
+            put(payload, bootstrapRecord());
         }
         if (format == FORMAT) {
             put(payload, required);
@@ -109,12 +109,12 @@ public record IdentityFile(
         payload.getInt();
         long storageId = payload.getLong();
         Bytes formattedWith = get(payload);
-        Bytes founded = format == FORMAT_AS_FORMATTED ? formattedWith : get(payload);
+        Bytes effective = format == FORMAT_AS_FORMATTED ? formattedWith : get(payload);
         return new IdentityFile(
                 node,
                 storageId,
                 formattedWith,
-                founded.equals(formattedWith) ? null : founded,
+                effective.equals(formattedWith) ? null : effective,
                 format < FORMAT ? Bytes.EMPTY : get(payload));
     }
 

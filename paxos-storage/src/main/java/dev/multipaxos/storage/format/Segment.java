@@ -20,16 +20,16 @@ public final class Segment {
      * Whether this process wrote all records in the segment. If another process wrote some of them, an fsync may have
      * failed in that process. The page cache may then hold pages that are marked clean but are not on disk.
      */
-    public final boolean begunHere;
+    public final boolean startedHere;
 
     public Segment(SegmentHeader header) {
         this(header, false);
     }
 
-    private Segment(SegmentHeader header, boolean begunHere) {
+    private Segment(SegmentHeader header, boolean startedHere) {
         this.header = header;
         this.name = name(header.segment());
-        this.begunHere = begunHere;
+        this.startedHere = startedHere;
     }
 
     /** {@return a new, empty segment} */

@@ -113,11 +113,11 @@ public record SegmentHeader(
         ByteBuffer pages = encode();
         if (!keys.equals(SegmentKeys.NONE)) {
             Writes.all(file, pages.limit(COPY_BYTES), 0);
-            file.force(false);
+            file.sync(false);
             pages.limit(BYTES);
         }
         Writes.all(file, pages, pages.position());
-        file.force(false);
+        file.sync(false);
     }
 
     /**
@@ -133,8 +133,8 @@ public record SegmentHeader(
             return null;
         }
         ByteBuffer pages = readBuffer.buffer();
-        boolean first = isWhole(pages, 0);
-        boolean second = isWhole(pages, COPY_BYTES);
+        boolean first = isValid(pages, 0);
+        boolean second = isValid(pages, COPY_BYTES);
         if (!first && !second) {
             return null;
         }
@@ -161,10 +161,10 @@ public record SegmentHeader(
     /** {@return the offset of the first corrupt copy of the header, or -1 if both copies are intact} */
     public static int damagedCopy(DiskFile file) throws IOException {
         ReadBuffer readBuffer = new ReadBuffer(file, BYTES);
-        if (!readBuffer.holds(0, BYTES) || !isWhole(readBuffer.buffer(), 0)) {
+        if (!readBuffer.holds(0, BYTES) || !isValid(readBuffer.buffer(), 0)) {
             return 0;
         }
-        return isWhole(readBuffer.buffer(), COPY_BYTES) ? -1 : COPY_BYTES;
+        return isValid(readBuffer.buffer(), COPY_BYTES) ? -1 : COPY_BYTES;
     }
 
     private static SegmentHeader decode(ByteBuffer pages, int at, int format) {
@@ -188,7 +188,7 @@ public record SegmentHeader(
                 keys);
     }
 
-    private static boolean isWhole(ByteBuffer pages, int at) {
+    private static boolean isValid(ByteBuffer pages, int at) {
         return pages.getLong(at) == MAGIC
                 && pages.getInt(at + CRC_AT) == crc(pages, at, CRC_AT)
                 && (pages.getShort(at + 10) != FORMAT || pages.getInt(at + PAGE_CRC_AT) == crc(pages, at, PAGE_CRC_AT));

@@ -27,7 +27,7 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
          * The snapshot is unverified. Its kind changes to {@code COUNTS} once a state machine has been restored from
          * it.
          */
-        ON_TRIAL(".trial"),
+        UNVERIFIED(".trial"),
         /** The snapshot was discarded, because a state machine left part of it unread when restoring from it. */
         DISMISSED(".dismissed"),
         /** The snapshot was discarded, because restoring a state machine from it failed. */

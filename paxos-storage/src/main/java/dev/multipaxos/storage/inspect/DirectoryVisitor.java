@@ -16,9 +16,9 @@ public interface DirectoryVisitor {
      *
      * @param node the node id
      * @param storageId the storage id
-     * @param foundingRecord the cluster's bootstrap configuration, as opaque bytes
+     * @param bootstrapRecord the cluster's bootstrap configuration, as opaque bytes
      */
-    default void identity(int node, long storageId, Bytes foundingRecord) {}
+    default void identity(int node, long storageId, Bytes bootstrapRecord) {}
 
     /**
      * Visits the manifest, which lists the expected content of the directory.

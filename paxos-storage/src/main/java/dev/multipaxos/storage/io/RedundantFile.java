@@ -62,8 +62,8 @@ public final class RedundantFile {
             }
             ByteBuffer pages = readBuffer.buffer();
             int half = (int) size / 2;
-            boolean first = isWhole(pages, 0, half);
-            boolean second = isWhole(pages, half, half);
+            boolean first = isValid(pages, 0, half);
+            boolean second = isValid(pages, half, half);
             if (!first && !second) {
                 throw StorageErrors.damaged(path, "both copies of its content are corrupt");
             }
@@ -81,7 +81,7 @@ public final class RedundantFile {
         }
     }
 
-    private boolean isWhole(ByteBuffer pages, int at, int half) {
+    private boolean isValid(ByteBuffer pages, int at, int half) {
         int length = pages.getInt(at + 12);
         return pages.getLong(at) == magic
                 && length >= 0
@@ -132,7 +132,7 @@ public final class RedundantFile {
         }
         try (DiskFile file = disk.create(temporary)) {
             Writes.all(file, pages.clear(), 0);
-            file.force(true);
+            file.sync(true);
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.multipaxos.storage.io;
 
-import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
+import dev.multipaxos.util.FileErrors;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import org.jspecify.annotations.Nullable;

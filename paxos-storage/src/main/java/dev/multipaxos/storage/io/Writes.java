@@ -61,7 +61,7 @@ public final class Writes {
         if (!zeros(file, zeros, 0, ZEROS_BYTES, cancelled)) {
             return false;
         }
-        file.force(false);
+        file.sync(false);
         try (DiskFile direct = disk.forPreallocation(name)) {
             return zeros(direct == null ? file : direct, zeros, ZEROS_BYTES, size, cancelled);
         }
@@ -74,7 +74,7 @@ public final class Writes {
                 return false;
             }
             if (at > from) {
-                file.force(false);
+                file.sync(false);
             }
             all(file, zeros.clear().limit((int) Math.min(zeros.capacity(), size - at)), at);
         }

@@ -138,8 +138,8 @@ final class Batch {
             chunk.position(0).limit(end);
         }
         int pageEnd = SegmentHeader.roundUp(place);
-        boolean begun = pageEnd - SegmentHeader.COPY_BYTES >= offset;
-        rest.clear().limit(begun ? (int) (pageEnd - place) : 0);
+        boolean pageStarted = pageEnd - SegmentHeader.COPY_BYTES >= offset;
+        rest.clear().limit(pageStarted ? (int) (pageEnd - place) : 0);
         return sources();
     }
 

@@ -59,7 +59,7 @@ public final class Journal {
     private int crc;
     private long number; // The number of the last batch.
     private boolean unmarked;
-    private boolean keysAsked; // Whether the keys were reloaded since the segment was started.
+    private boolean keysReloaded; // Whether the keys were reloaded since the segment was started.
     private volatile long durable;
     private long measuredAt; // The durable position when free space was last measured.
 
@@ -165,7 +165,7 @@ public final class Journal {
         ByteBuffer[] sources = batch.seal(chainedCrc, segment, end, number + 1, durable, crc);
         int bytes = (int) batch.bytes();
         Writes.all(file, sources, end);
-        file.force(false);
+        file.sync(false);
         number++;
         synchronized (index) {
             crc = batch.publish(index, end, crc);
@@ -181,8 +181,8 @@ public final class Journal {
         }
         if (remainingBytes() < (segment.header.bytes() - SegmentHeader.BYTES) / 2 || gauge.isSmallVolume()) {
             segmentPreallocator.prepare();
-            if (!keysAsked) {
-                keysAsked = true;
+            if (!keysReloaded) {
+                keysReloaded = true;
                 directory.keyring().reloadInBackground();
             }
         }
@@ -222,7 +222,7 @@ public final class Journal {
         file = directory.disk().forJournal(spare.name(), file);
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
-        keysAsked = false;
+        keysReloaded = false;
         unmarked = false; // The new segment's header marks all earlier records as durable.
         index.add(segment);
         directory.keyring().files().addSegment(segment.name, segment.header.keys());

@@ -346,7 +346,7 @@ public final class JournalRecovery {
         long end = from;
         boolean records = false;
         int last = crc;
-        for (long number = batch + 1; end < limit && isWhole(scan, end, limit, number, last); number++) {
+        for (long number = batch + 1; end < limit && isComplete(scan, end, limit, number, last); number++) {
             last = scan.crc();
             scan.moveToHeader(end, limit);
             records |= scan.batchBytes() > scan.length();
@@ -371,14 +371,15 @@ public final class JournalRecovery {
             }
             // Sync first, because the end position is about to be reported as durable, and must never decrease
             // afterwards.
-            force(segment);
+            sync(segment);
             return new Journal.End(segment, (int) end, crc, batch, marks, mark, false);
         }
         return moved(segment, scan, from, end);
     }
 
     /** Verifies a batch and moves to its last record. */
-    private boolean isWhole(SegmentScan scan, long start, long limit, long number, int previousCrc) throws IOException {
+    private boolean isComplete(SegmentScan scan, long start, long limit, long number, int previousCrc)
+            throws IOException {
         if (!isNext(scan, start, limit, number, previousCrc)) {
             return false;
         }
@@ -403,9 +404,9 @@ public final class JournalRecovery {
         }
     }
 
-    private void force(Segment segment) throws IOException {
+    private void sync(Segment segment) throws IOException {
         try (DiskFile file = disk.open(segment.name, true)) {
-            file.force(false);
+            file.sync(false);
         }
     }
 

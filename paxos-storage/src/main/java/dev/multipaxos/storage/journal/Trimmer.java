@@ -93,13 +93,13 @@ public final class Trimmer {
                     directory.disk().describe(""),
                     start,
                     count);
-            Set<String> begunHere = dropped.stream()
-                    .filter(segment -> segment.begunHere && mayBeRecycled(segment))
+            Set<String> startedHere = dropped.stream()
+                    .filter(segment -> segment.startedHere && mayBeRecycled(segment))
                     .map(segment -> segment.name)
                     .collect(Collectors.toSet());
             backgroundDeleter.remove(
                     dropped.stream().map(segment -> segment.name).toList(),
-                    name -> begunHere.contains(name) && segmentPreallocator.recycle(name));
+                    name -> startedHere.contains(name) && segmentPreallocator.recycle(name));
         }
     }
 

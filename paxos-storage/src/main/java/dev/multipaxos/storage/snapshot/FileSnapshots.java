@@ -130,7 +130,7 @@ public final class FileSnapshots implements SnapshotStore {
 
     @Override
     public Writer createOnTrial(int group, long slot) throws StorageException {
-        return create(group, slot, Kind.ON_TRIAL);
+        return create(group, slot, Kind.UNVERIFIED);
     }
 
     private Writer create(int group, long slot, Kind kind) throws StorageException {
@@ -184,8 +184,8 @@ public final class FileSnapshots implements SnapshotStore {
         if (original != null) {
             original.unwanted = true;
         }
-        if (name.kind() == Kind.ON_TRIAL) {
-            removeTrials(name.group(), name.slot(), stored);
+        if (name.kind() == Kind.UNVERIFIED) {
+            removeUnverified(name.group(), name.slot(), stored);
         } else {
             removeOld(name.group());
         }
@@ -225,7 +225,7 @@ public final class FileSnapshots implements SnapshotStore {
     private synchronized @Nullable Reader openOriginal(Stored stored) throws StorageException {
         checkOpen();
         Kind kind = stored.name.kind();
-        boolean isInUse = all.contains(stored) && !stored.unwanted && (kind == Kind.COUNTS || kind == Kind.ON_TRIAL);
+        boolean isInUse = all.contains(stored) && !stored.unwanted && (kind == Kind.COUNTS || kind == Kind.UNVERIFIED);
         Id id = isInUse ? identify(stored) : null;
         return id == null ? null : open(stored, id);
     }
@@ -245,7 +245,7 @@ public final class FileSnapshots implements SnapshotStore {
     @Override
     public synchronized @Nullable Id onTrial(int group) throws StorageException {
         checkOpen();
-        for (Stored stored : newestFirst(group, Kind.ON_TRIAL)) {
+        for (Stored stored : newestFirst(group, Kind.UNVERIFIED)) {
             Id id = isNewerThanAllVerified(stored) ? identify(stored) : null;
             if (id != null) {
                 return id;
@@ -278,7 +278,7 @@ public final class FileSnapshots implements SnapshotStore {
     public synchronized boolean dismiss(Id id, boolean failed) throws StorageException {
         checkOpen();
         Stored stored = find(id);
-        if (stored == null || stored.name.kind() != Kind.ON_TRIAL) {
+        if (stored == null || stored.name.kind() != Kind.UNVERIFIED) {
             return false;
         }
         rename(stored, failed ? Kind.FAILED : Kind.DISMISSED);
@@ -326,7 +326,7 @@ public final class FileSnapshots implements SnapshotStore {
      */
     private void freeSpace(int group, long slot) {
         if (newestFirst(group, Kind.COUNTS).stream().anyMatch(stored -> stored.proven && identify(stored) != null)) {
-            removeTrials(group, slot, null);
+            removeUnverified(group, slot, null);
         }
         for (Stored dismissed : dismissed(group)) {
             try (DiskFile file = disk.open(dismissed.name.file(), true)) {
@@ -347,8 +347,8 @@ public final class FileSnapshots implements SnapshotStore {
      * Deletes the unverified snapshots up to a slot. An unverified snapshot of a later slot is kept, because it came
      * from another member and is about to be restored.
      */
-    private void removeTrials(int group, long upTo, @Nullable Stored but) {
-        for (Stored stored : newestFirst(group, Kind.ON_TRIAL)) {
+    private void removeUnverified(int group, long upTo, @Nullable Stored but) {
+        for (Stored stored : newestFirst(group, Kind.UNVERIFIED)) {
             boolean replaced = stored != but && stored.name.slot() <= upTo;
             if (replaced && stored.readers == 0 && takeOut(stored.name)) {
                 all.remove(stored);
@@ -482,7 +482,7 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     private @Nullable Stored find(Id id) {
-        for (Stored stored : newestFirst(id.group(), Kind.COUNTS, Kind.ON_TRIAL)) {
+        for (Stored stored : newestFirst(id.group(), Kind.COUNTS, Kind.UNVERIFIED)) {
             if (stored.name.slot() == id.slot() && id.equals(identify(stored))) {
                 return stored;
             }

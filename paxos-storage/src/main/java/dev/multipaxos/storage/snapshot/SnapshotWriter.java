@@ -23,7 +23,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
 
     /** The number of bytes between two fsyncs: 4 MiB, which a disk writes in roughly ten milliseconds. */
-    static final int FORCE_BYTES = 4 * 1024 * 1024;
+    static final int SYNC_BYTES = 4 * 1024 * 1024;
 
     private final FileSnapshots store;
     private final SnapshotName name;
@@ -35,8 +35,8 @@ final class SnapshotWriter implements SnapshotStore.Writer {
 
     private long position; // The offset in the content.
     private long chunks; // The number of chunks written.
-    private long forced; // The file is synced up to this offset.
-    private boolean over; // Whether the writer has committed, failed or been closed.
+    private long synced; // The file is synced up to this offset.
+    private boolean finished; // Whether the writer has committed, failed or been closed.
 
     SnapshotWriter(FileSnapshots store, SnapshotName name, FileSnapshots.@Nullable Stored original, DiskFile file) {
         this.store = store;
@@ -62,7 +62,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
         } catch (IOException e) {
             throw failed(e);
         }
-        over = false;
+        finished = false;
     }
 
     @Override
@@ -83,7 +83,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
         } catch (IOException e) {
             throw failed(e);
         }
-        over = false;
+        finished = false;
     }
 
     private void writeChunk() throws IOException {
@@ -92,9 +92,9 @@ final class SnapshotWriter implements SnapshotStore.Writer {
         Writes.all(file, chunk, layout.place(chunks));
         chunk.clear();
         chunks++;
-        if (layout.place(chunks) - forced >= FORCE_BYTES) {
-            file.force(false);
-            forced = layout.place(chunks);
+        if (layout.place(chunks) - synced >= SYNC_BYTES) {
+            file.sync(false);
+            synced = layout.place(chunks);
         }
     }
 
@@ -112,7 +112,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
                 writeChunk();
             }
             Writes.all(file, layout.trailer(position, id.checksum()), layout.trailerPlace(position));
-            file.force(true);
+            file.sync(true);
             file.close();
             store.publish(this, id);
         } catch (IOException e) {
@@ -122,14 +122,14 @@ final class SnapshotWriter implements SnapshotStore.Writer {
     }
 
     /**
-     * Sets the flag {@code over} before an operation, so that the writer stays unusable if the operation throws an
+     * Sets the flag {@code finished} before an operation, so that the writer stays unusable if the operation throws an
      * exception. The caller clears the flag if the operation succeeds.
      */
     private void beginOperation() throws StorageException {
-        if (over) {
+        if (finished) {
             throw new IllegalStateException("the snapshot was committed, has failed or was closed");
         }
-        over = true;
+        finished = true;
         store.checkOpen();
     }
 
@@ -142,7 +142,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
 
     @Override
     public void close() {
-        over = true;
+        finished = true;
         store.discard(this);
     }
 

@@ -83,7 +83,7 @@ public final class Inspection {
         try {
             IdentityFile identityFile = content == null ? null : IdentityFile.decode(content);
             if (identityFile != null) {
-                visitor.identity(identityFile.node(), identityFile.storageId(), identityFile.foundingRecord());
+                visitor.identity(identityFile.node(), identityFile.storageId(), identityFile.bootstrapRecord());
             }
             return identityFile;
         } catch (StorageException e) {

@@ -43,7 +43,7 @@ class DiskReserveTest {
         disk.capacity = WHOLE_BYTES - 1;
         assertThatThrownBy(() -> diskReserve.make(() -> false)).isInstanceOf(IOException.class);
         assertThat(disk.list()).isEmpty();
-        assertThat(diskReserve.isWhole()).isFalse();
+        assertThat(diskReserve.isFull()).isFalse();
     }
 
     /** After a failed attempt to create the reserve, {@code ensureMinimum} backs off: its next calls do nothing. */

@@ -406,7 +406,7 @@ public final class MemoryDisk implements Disk {
         }
 
         @Override
-        public void force(boolean metadata) throws IOException {
+        public void sync(boolean metadata) throws IOException {
             Runnable first = beforeNextForce;
             if (first != null) {
                 beforeNextForce = null;

@@ -178,7 +178,7 @@ class FileSnapshotsTest {
             for (int i = 0; i < 32; i++) {
                 writer.write(part, 0, part.length);
                 assertThat(disk.forces - before)
-                        .isBetween((i + 1) / 5, (i + 1) * part.length / SnapshotWriter.FORCE_BYTES);
+                        .isBetween((i + 1) / 5, (i + 1) * part.length / SnapshotWriter.SYNC_BYTES);
             }
         }
     }

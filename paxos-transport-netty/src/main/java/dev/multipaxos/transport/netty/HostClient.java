@@ -105,8 +105,8 @@ public final class HostClient implements AutoCloseable {
     public final class Group<C, R> implements RemoteGroup<C, R> {
         private final RemoteCalls<C, R> calls;
 
-        private Group(String name, Codec<C> commands, Codec<R> answers) {
-            calls = new RemoteCalls<>(thread, name, commands, answers);
+        private Group(String name, Codec<C> commands, Codec<R> results) {
+            calls = new RemoteCalls<>(thread, name, commands, results);
         }
 
         /** {@return the group's name} */

@@ -325,8 +325,8 @@ public final class NettyTransport implements Transport {
      * @throws IllegalStateException if the transport is not running
      */
     @Override
-    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        openLink(address, hello, question, new LinkListener() {
+    public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+        openLink(address, hello, request, new LinkListener() {
             @Override
             public void onFrame(Bytes frame) {
                 answer.answered(frame);
@@ -460,7 +460,7 @@ public final class NettyTransport implements Transport {
             synchronized (sending) {
                 client.writeQueue().flush();
             }
-            client.closeAfterAnswers();
+            client.closeAfterResponses();
         }
     }
 

@@ -68,9 +68,9 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
     private final ClientThread thread;
     private final RemoteCalls<C, R> calls;
 
-    private PaxosClient(ClientSettings settings, Codec<C> commands, Codec<R> answers) {
+    private PaxosClient(ClientSettings settings, Codec<C> commands, Codec<R> results) {
         thread = new ClientThread(settings, MemberLocator::new);
-        calls = new RemoteCalls<>(thread, "", commands, answers);
+        calls = new RemoteCalls<>(thread, "", commands, results);
     }
 
     /**
@@ -183,7 +183,7 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
      */
     public static final class Builder<C, R> {
         private final Codec<C> commands;
-        private final Codec<R> answers;
+        private final Codec<R> results;
         private List<String> servers = List.of();
         private Duration deadline = Duration.ofSeconds(10);
         private Duration retryInterval = Duration.ofSeconds(1);
@@ -197,9 +197,9 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         private @Nullable Tls tls;
         private Duration keepAliveInterval = Timing.SESSION_TIMEOUT.dividedBy(3);
 
-        private Builder(Codec<C> commands, Codec<R> answers) {
+        private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = commands;
-            this.answers = answers;
+            this.results = results;
         }
 
         /**
@@ -336,7 +336,7 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public PaxosClient<C, R> start() {
-            return new PaxosClient<>(settings("PaxosClient.Builder"), commands, answers);
+            return new PaxosClient<>(settings("PaxosClient.Builder"), commands, results);
         }
 
         /** Validates all settings. */

@@ -102,7 +102,7 @@ public final class SteppedClient implements AutoCloseable {
     ClientWatch<Object> watch(Consumer<Object> listener) {
         ClientWatch<Object> watch =
                 new ClientWatch<>(request -> call(request, "query", NO_DEADLINE), this::submit, listener, callbacks);
-        watch.ask();
+        watch.sendQuery();
         return watch;
     }
 

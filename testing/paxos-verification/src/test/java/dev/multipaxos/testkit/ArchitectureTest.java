@@ -66,9 +66,9 @@ class ArchitectureTest {
                     "session",
                     "memory",
                     "config",
-"loop",
-"monitoring",
-"clock",
+                    "loop",
+                    "monitoring",
+                    "clock",
                     "store",
                     "checkpoint",
                     "metadata",
@@ -105,7 +105,8 @@ class ArchitectureTest {
 
     @BeforeAll
     static void importLibrary() {
-        List<Path> compiled = Stream.of("paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-testkit")
+        List<Path> compiled = Stream.of(
+                        "paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-testkit")
                 .map(module -> ROOT.resolve(module).resolve("target").resolve("classes"))
                 .filter(Files::isDirectory)
                 .toList();

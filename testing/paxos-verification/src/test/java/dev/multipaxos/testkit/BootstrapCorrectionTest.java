@@ -15,7 +15,7 @@ import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -152,8 +152,8 @@ class BootstrapCorrectionTest {
     @Test
     void a_member_can_revert_to_a_configuration_that_an_earlier_version_stored() throws Exception {
         Membership originalSpelling = Membership.of("1=Db1:7001", "2=Db2:7002", "3=Db3:7003");
-        List<Founder> founders = originalSpelling.members().stream()
-                .map(member -> new Founder(member.id(), member.address()))
+        List<InitialMember> founders = originalSpelling.members().stream()
+                .map(member -> new InitialMember(member.id(), member.address()))
                 .toList();
         BootstrapConfig asWritten = new BootstrapConfig(
                 1, limits.alpha(), limits.valueBytes(), limits.frameBytes(), "majority", 2, 2, founders);

@@ -10,8 +10,8 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import java.io.InputStream;
@@ -112,7 +112,7 @@ class ClocksTest {
             nanos += 10_000_000;
             node.turn();
             try {
-                while (node.hasRecords() || node.hasChosen() || node.hasMail()) {
+                while (node.hasRecords() || node.hasChosen() || node.hasEvents()) {
                     node.write();
                     node.sync();
                     node.execute(Integer.MAX_VALUE);

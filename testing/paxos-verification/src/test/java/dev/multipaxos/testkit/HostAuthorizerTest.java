@@ -26,8 +26,8 @@ import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ReadTerms;
@@ -182,16 +182,16 @@ class HostAuthorizerTest {
     void the_status_and_the_catalog_do_not_reveal_a_forbidden_group() throws WireException {
         host.group(COUNTER, "secret").propose(-1L).handle((sum, failure) -> 0).join();
         Cluster.await(() -> !host.status().affected().isEmpty());
-        Operate log = new Operate(1, Task.LOG, 0, 1, 0, 0, 0, 1 << 20);
+        AdminRequest log = new AdminRequest(1, Task.LOG, 0, 1, 0, 0, 0, 1 << 20);
 
         assertThat(StatusText.write(operator.hostStatus(address).join())).doesNotContain("secret", "decremented");
-        assertThat(((Operated) ask(log)).status()).isEqualTo(Status.REFUSED);
-        assertThat(((Operated) ask(new Operate(Task.SNAPSHOT_PART, 0, 1))).status())
+        assertThat(((AdminResponse) ask(log)).status()).isEqualTo(Status.REFUSED);
+        assertThat(((AdminResponse) ask(new AdminRequest(Task.SNAPSHOT_PART, 0, 1))).status())
                 .isEqualTo(Status.REFUSED);
 
         rule = (action, group) -> true;
         assertThat(StatusText.write(operator.hostStatus(address).join())).contains("secret");
-        assertThat(((Operated) ask(log)).status()).isEqualTo(Status.OK);
+        assertThat(((AdminResponse) ask(log)).status()).isEqualTo(Status.OK);
     }
 
     @Test
@@ -207,7 +207,8 @@ class HostAuthorizerTest {
         assertThat(operator.group("open").snapshot(address).join()).isPositive();
         assertThatThrownBy(() -> operator.status(address).join()).hasMessageContaining("may not operate");
         assertThatThrownBy(() -> operator.listGroups(address).join()).hasMessageContaining("may not operate");
-        assertThat(((Operated) ask(new Operate(Task.SNAPSHOT, 0, 1))).status()).isEqualTo(Status.REFUSED);
+        assertThat(((AdminResponse) ask(new AdminRequest(Task.SNAPSHOT, 0, 1))).status())
+                .isEqualTo(Status.REFUSED);
 
         rule = (action, group) -> action != Authorizer.Action.OPERATE;
         assertThat(operator.group("open").listMembers(List.of(address)).members())

@@ -338,7 +338,7 @@ class HostClientTest {
             host.create(COUNTER, "alice").join();
             int alice = idOfAlice(transport);
             ClientMessage submit = new ClientMessage.Submit(7, Bytes.EMPTY);
-            ClientMessage operate = new ClientMessage.Operate(ClientMessage.Task.STATUS, 0, 0);
+            ClientMessage operate = new ClientMessage.AdminRequest(ClientMessage.Task.STATUS, 0, 0);
 
             assertThat(failure(ask(transport, submit))).contains("closed the connection");
             assertThat(failure(ask(transport, routed(alice, operate)))).contains("closed the connection");

@@ -20,8 +20,8 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.io.IOException;
@@ -61,7 +61,7 @@ class OperatorFailoverTest {
      * Intercepts each request to an address. It returns either the request to send, or a fake response that replaces
      * the member's response.
      */
-    private volatile BiFunction<String, Operate, ClientMessage> fault = (address, request) -> request;
+    private volatile BiFunction<String, AdminRequest, ClientMessage> fault = (address, request) -> request;
 
     private volatile FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
     private Service<Long, Long> service;
@@ -91,9 +91,9 @@ class OperatorFailoverTest {
         return (Transport) Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("ask")
-                            && ClientCodec.decode((Bytes) arguments[2]) instanceof Operate request) {
+                            && ClientCodec.decode((Bytes) arguments[2]) instanceof AdminRequest request) {
                         ClientMessage replacement = fault.apply((String) arguments[0], request);
-                        if (replacement instanceof Operated) {
+                        if (replacement instanceof AdminResponse) {
                             ((Transport.Answer) arguments[3]).answered(frame(replacement));
                             return null;
                         }
@@ -116,7 +116,7 @@ class OperatorFailoverTest {
      * Breaks the first member that receives the task: that member always returns the given response to the task.
      * {@return that member's address}
      */
-    private AtomicReference<String> breakFirst(Task task, Operated response) {
+    private AtomicReference<String> breakFirst(Task task, AdminResponse response) {
         AtomicReference<String> broken = new AtomicReference<>("");
         fault = (address, request) -> request.task() == task
                         && broken.updateAndGet(known -> known.isEmpty() ? address : known)
@@ -152,7 +152,7 @@ class OperatorFailoverTest {
     @Test
     void a_query_confirms_that_a_backup_is_fresh_if_the_members_do_not_support_read_index_requests()
             throws IOException {
-        fault = (address, request) -> request.task() == Task.READ_INDEX ? new Operate(Task.STATUS, 0, 0) : request;
+        fault = (address, request) -> request.task() == Task.READ_INDEX ? new AdminRequest(Task.STATUS, 0, 0) : request;
         for (int i = 0; i < 3; i++) {
             write();
             BackupResult result = operator.backUp(seed, root.resolve("backup-" + i), FRESH);
@@ -164,19 +164,20 @@ class OperatorFailoverTest {
     @Test
     void a_backup_or_transfer_moves_to_another_member_when_one_fails() throws IOException {
         for (Task task : List.of(Task.READ_INDEX, Task.SNAPSHOT, Task.SNAPSHOT_PART)) {
-            AtomicReference<String> broken = breakFirst(task, new Operated(1, Status.QUERY_FAILED, "the disk failed"));
+            AtomicReference<String> broken =
+                    breakFirst(task, new AdminResponse(1, Status.QUERY_FAILED, "the disk failed"));
             Path file = root.resolve(task.name());
             assertThat(operator.backUp(seed, file, FRESH).member()).isNotEqualTo(broken.get());
             assertThat(BackupReport.verify(file, null).problems()).isEmpty();
         }
-        breakFirst(Task.HAND_OVER, new Operated(1, Status.OVERLOADED, "busy"));
+        breakFirst(Task.TRANSFER_LEADERSHIP, new AdminResponse(1, Status.OVERLOADED, "busy"));
         assertThat(operator.transferLeadership(seed, SteadyLeader.LEADER)).isEqualTo(SteadyLeader.LEADER);
     }
 
     @Test
     void a_snapshot_that_makes_no_progress_fails_after_the_timeout() {
         fault = (address, request) ->
-                request.task() == Task.SNAPSHOT ? new Operated(1, Status.UNKNOWN, 0, 7, 0, Bytes.EMPTY) : request;
+                request.task() == Task.SNAPSHOT ? new AdminResponse(1, Status.UNKNOWN, 0, 7, 0, Bytes.EMPTY) : request;
         assertThatThrownBy(() -> operator.withTimeouts(LONG, BRIEF).backUp(seed, root.resolve("backup"), FRESH))
                 .hasMessageContainingAll(
                         "no progress for 300 ms", service.address(1), service.address(2), service.address(3));
@@ -222,7 +223,7 @@ class OperatorFailoverTest {
     @Test
     @Tag("slow")
     void a_continuous_backup_fails_over_to_a_working_member() throws Exception {
-        AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
+        AtomicReference<String> stuck = breakFirst(Task.LOG, new AdminResponse(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
         int follower = SteadyLeader.LEADER % 3 + 1;
         Set<String> events = ConcurrentHashMap.newKeySet();
         FutureTask<Boolean> task = follow(List.of(service.address(follower)), events);

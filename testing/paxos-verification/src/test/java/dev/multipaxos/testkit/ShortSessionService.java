@@ -8,8 +8,8 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.transport.netty.NettyOptions;
@@ -78,7 +78,7 @@ final class ShortSessionService implements AutoCloseable {
                         node.transfer();
                     }
                     confirmed = node.isConfirmed();
-                    if (!node.hasMail()) {
+                    if (!node.hasEvents()) {
                         LockSupport.parkNanos(100_000);
                     }
                 }
@@ -147,7 +147,7 @@ final class ShortSessionService implements AutoCloseable {
                 0);
         SessionRules standard = SessionRules.STANDARD;
         SessionRules shortSessions =
-                new SessionRules(SESSION_MILLIS, standard.window(), standard.sessionsMax(), standard.answerBytesMax());
+                new SessionRules(SESSION_MILLIS, standard.window(), standard.sessionsMax(), standard.resultBytesMax());
         Wiring wiring = new Wiring() {
             @Override
             public SessionRules sessions() {

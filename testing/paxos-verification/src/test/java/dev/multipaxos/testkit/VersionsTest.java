@@ -161,8 +161,8 @@ class VersionsTest {
                 now.storageId(),
                 now.bootCount(),
                 now.position(),
-                now.foundingRecord(),
-                now.lifeId()));
+                now.bootstrapRecord(),
+                now.incarnationId()));
     }
 
     private void stop(int id) {

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
@@ -14,6 +13,7 @@ import dev.multipaxos.sql.SqlClient;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

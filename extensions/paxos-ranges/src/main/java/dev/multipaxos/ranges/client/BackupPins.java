@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Pin;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -105,7 +105,7 @@ public final class BackupPins {
 
     private CompletableFuture<Void> awaitFormat2(RetryBackoff backoff) {
         return admin.transfers()
-                .thenCompose(answered -> caller.hasFormat2()
+                .thenCompose(ignored -> caller.hasFormat2()
                         ? Futures.done()
                         : backoff.pause(() -> "not all hosts are known to support backups of ranges. Upgrade and start"
                                         + " all hosts, or use 'paxos backup' until then")
@@ -213,10 +213,10 @@ public final class BackupPins {
                         () -> caller.describe(range, Groups.Reach.LEADER, Measure.NOTHING)
                                 .thenCompose(described ->
                                         described.hasSummary() ? claim(range, described) : completedFuture(described)))
-                .thenApply(answer -> answer.getStatus() == Status.OK);
+                .thenApply(response -> response.getStatus() == Status.OK);
     }
 
-    private CompletableFuture<Answer> claim(int range, Answer described) {
+    private CompletableFuture<Response> claim(int range, Response described) {
         overwrittenBytes.put(range, described.getSummary().getOverwrittenBytes());
         Claim.Builder claim = Claim.newBuilder()
                 .setId(id)
@@ -228,18 +228,18 @@ public final class BackupPins {
                 .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)));
     }
 
-    private CompletableFuture<Answer> unpin(int range) {
+    private CompletableFuture<Response> unpin(int range) {
         return send(
                 range, false, () -> caller.propose(range, Request.newBuilder().setRelease(id)));
     }
 
     /** Sends one command at a time to each range, so that a release cannot overtake a renewal. */
-    private synchronized CompletableFuture<Answer> send(
-            int range, boolean isPin, Supplier<CompletableFuture<Answer>> command) {
+    private synchronized CompletableFuture<Response> send(
+            int range, boolean isPin, Supplier<CompletableFuture<Response>> command) {
         Sent last = sent.get(range);
         CompletableFuture<?> previous = last == null ? Futures.done() : last.result();
-        CompletableFuture<Answer> result =
-                previous.handle((answer, failure) -> true).thenCompose(ended -> command.get());
+        CompletableFuture<Response> result =
+                previous.handle((response, failure) -> true).thenCompose(ended -> command.get());
         sent.put(range, new Sent(isPin, caller.groups.nanoTime(), result));
         return result;
     }

@@ -1,8 +1,8 @@
 package dev.multipaxos.ranges.client;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.Messages;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ public final class BatchingGroups implements Groups {
     /** The destination of a batch. {@code reach} selects the replica for queries, and is null for commands. */
     private record Target(int range, @Nullable Reach reach) {}
 
-    private record Call(Request request, CompletableFuture<Answer> result) {}
+    private record Call(Request request, CompletableFuture<Response> result) {}
 
     private final Groups groups;
     private final int directMax;
@@ -39,16 +39,16 @@ public final class BatchingGroups implements Groups {
     }
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         return call(new Target(group, null), command);
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Reach reach, Request query) {
         return call(new Target(group, reach), query);
     }
 
-    private CompletableFuture<Answer> call(Target target, Request request) {
+    private CompletableFuture<Response> call(Target target, Request request) {
         return isBatchable(request) ? lanes.computeIfAbsent(target, Lane::new).add(request) : send(target, request);
     }
 
@@ -61,7 +61,7 @@ public final class BatchingGroups implements Groups {
         return isQuick && request.getFormat() >= Messages.FORMAT_2 && request.getSerializedSize() < BYTES_MAX;
     }
 
-    private CompletableFuture<Answer> send(Target target, Request request) {
+    private CompletableFuture<Response> send(Target target, Request request) {
         Reach reach = target.reach();
         return reach == null ? groups.propose(target.range(), request) : groups.read(target.range(), reach, request);
     }
@@ -78,7 +78,7 @@ public final class BatchingGroups implements Groups {
             this.target = target;
         }
 
-        CompletableFuture<Answer> add(Request request) {
+        CompletableFuture<Response> add(Request request) {
             Call call = new Call(request, new CompletableFuture<>());
             List<Call> due;
             boolean needsTimer;
@@ -127,21 +127,21 @@ public final class BatchingGroups implements Groups {
                 calls.forEach(call -> batch.addRequests(call.request()));
                 request = Request.newBuilder().setBatch(batch).build();
             }
-            var unused = send(target, request).whenComplete((answer, failure) -> {
-                int answered = calls.size();
+            var unused = send(target, request).whenComplete((response, failure) -> {
+                int completed = calls.size();
                 if (failure != null) {
                     calls.forEach(call -> call.result().completeExceptionally(failure));
                 } else if (calls.size() == 1) {
-                    calls.get(0).result().complete(answer);
+                    calls.get(0).result().complete(response);
                 } else {
-                    answered = answer.getBatchCount();
-                    for (int i = 0; i < answered; i++) {
-                        calls.get(i).result().complete(answer.getBatch(i));
+                    completed = response.getBatchCount();
+                    for (int i = 0; i < completed; i++) {
+                        calls.get(i).result().complete(response.getBatch(i));
                     }
                     // The results of these queries did not fit into the response. Commands are always answered.
-                    calls.subList(answered, calls.size()).forEach(call -> sendAll(List.of(call)));
+                    calls.subList(completed, calls.size()).forEach(call -> sendAll(List.of(call)));
                 }
-                sendAll(onResponses(answered));
+                sendAll(onResponses(completed));
             });
         }
     }

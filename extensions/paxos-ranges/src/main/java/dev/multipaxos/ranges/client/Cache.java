@@ -3,9 +3,9 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,7 +26,7 @@ public final class Cache {
 
     /** The values of one range. All fields are guarded by the cache. */
     private static final class Section {
-        final SharedCall<Void> asking = new SharedCall<>();
+        final SharedCall<Void> refresh = new SharedCall<>();
 
         /**
          * The cached values reflect every change acknowledged before {@code confirmedNanos}, and every change whose
@@ -74,11 +74,12 @@ public final class Cache {
             Section section = section(place);
             long age = age(section, calledNanos);
             if (age > ageNanos / 2) {
-                CompletableFuture<Void> asked = section.asking.join(() -> askForChanges(place, section, retryBackoff));
+                CompletableFuture<Void> refreshed =
+                        section.refresh.join(() -> requestChanges(place, section, retryBackoff));
                 if (age > ageNanos || age == Long.MAX_VALUE) {
-                    return asked.thenCompose(answered -> get(key, calledNanos, retryBackoff));
+                    return refreshed.thenCompose(ignored -> get(key, calledNanos, retryBackoff));
                 }
-                Futures.logFailure(asked);
+                Futures.logFailure(refreshed);
             }
             Page known = known(key, section);
             if (known != null) {
@@ -93,8 +94,8 @@ public final class Cache {
      * Requests a range's changes. The age of the cached values is then measured from the time when this request was
      * sent.
      */
-    private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, RetryBackoff retryBackoff) {
-        long askedNanos = client.caller.groups.nanoTime();
+    private CompletableFuture<Void> requestChanges(Routes.Place place, Section section, RetryBackoff retryBackoff) {
+        long requestedNanos = client.caller.groups.nanoTime();
         Relied.Builder cached =
                 Relied.newBuilder().setKeys(place.keys().toKeys()).setSince(since(section));
         return client.caller
@@ -102,12 +103,12 @@ public final class Cache {
                         place.range(),
                         Groups.Reach.LINEARIZABLE,
                         Request.newBuilder().setChanges(cached))
-                .thenCompose(answer -> {
-                    if (answer.getStatus() == Status.MOVED) {
+                .thenCompose(response -> {
+                    if (response.getStatus() == Status.MOVED) {
                         abandon(place);
-                        return client.prepareRetry(place.range(), place.keys(), answer, retryBackoff);
+                        return client.prepareRetry(place.range(), place.keys(), response, retryBackoff);
                     }
-                    confirm(section, answer, askedNanos);
+                    confirm(section, response, requestedNanos);
                     return Futures.done();
                 });
     }
@@ -138,14 +139,14 @@ public final class Cache {
         return section.drops;
     }
 
-    private synchronized void confirm(Section section, Answer changes, long askedNanos) {
+    private synchronized void confirm(Section section, Response changes, long requestedNanos) {
         if (changes.getStatus() != Status.OK) {
             section.generation++;
         }
         changes.getKeysList().forEach(this::remove);
         section.drops++;
         section.since = changes.getTimestamp();
-        section.confirmedNanos = askedNanos;
+        section.confirmedNanos = requestedNanos;
         section.isConfirmed = true;
     }
 

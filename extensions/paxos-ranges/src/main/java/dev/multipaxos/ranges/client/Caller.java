@@ -4,11 +4,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.RangesException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Caller {
 
-    private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
+    private static final Response NO_GROUP = Messages.response(Status.MOVED).build();
 
     private static final long REPORT_EVERY_MICROS = 20_000_000;
 
@@ -57,7 +57,7 @@ public final class Caller {
                                 GroupNames.DIRECTORY,
                                 Groups.Reach.LEADER,
                                 Request.newBuilder().setNow(Nothing.getDefaultInstance()))
-                        .thenApply(Answer::getNow));
+                        .thenApply(Response::getNow));
     }
 
     public Groups groups() {
@@ -88,7 +88,7 @@ public final class Caller {
                         GroupNames.DIRECTORY,
                         Groups.Reach.LEADER,
                         Request.newBuilder().setKnows(GroupNames.FIRST))
-                .thenCompose(answer -> reportClock(answer.getClock()));
+                .thenCompose(response -> reportClock(response.getClock()));
     }
 
     private CompletableFuture<?> reportClock(long reported) {
@@ -109,12 +109,12 @@ public final class Caller {
     }
 
     /** Proposes a command that advances the range's clock to the current time. */
-    public CompletableFuture<Answer> proposeTimed(int range, Request.Builder command) {
+    public CompletableFuture<Response> proposeTimed(int range, Request.Builder command) {
         return stamp().thenCompose(stamp -> propose(range, command.setTime(stamp)));
     }
 
     /** Proposes a command. If the range was removed, the result has the status MOVED. */
-    public CompletableFuture<Answer> propose(int group, Request.Builder command) {
+    public CompletableFuture<Response> propose(int group, Request.Builder command) {
         return call(
                 group,
                 command.setSeen(Math.max(command.getSeen(), seen.get()))
@@ -124,7 +124,7 @@ public final class Caller {
     }
 
     /** Runs a query. If the range was removed, the result has the status MOVED. */
-    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request.Builder query) {
+    public CompletableFuture<Response> read(int group, Groups.Reach reach, Request.Builder query) {
         return call(group, query.setFormat(format).build(), request -> groups.read(group, reach, request));
     }
 
@@ -132,17 +132,17 @@ public final class Caller {
      * Requests a range's summary. The summary includes a key at which to split the range, so that the given measure
      * (size or load) is divided between the two parts. The result for a removed range has no summary.
      */
-    public CompletableFuture<Answer> describe(int range, Groups.Reach reach, Measure measure) {
+    public CompletableFuture<Response> describe(int range, Groups.Reach reach, Measure measure) {
         return read(range, reach, Request.newBuilder().setDescribe(measure));
     }
 
-    private CompletableFuture<Answer> call(
-            int group, Request request, Function<Request, CompletableFuture<Answer>> call) {
+    private CompletableFuture<Response> call(
+            int group, Request request, Function<Request, CompletableFuture<Response>> call) {
         return group == GroupNames.DIRECTORY
                 ? callDirectory(request, call, retryBackoff())
-                : callRetryingOverload(request, call, retryBackoff()).handle((answer, failure) -> {
+                : callRetryingOverload(request, call, retryBackoff()).handle((response, failure) -> {
                     if (failure == null) {
-                        return accept(answer);
+                        return accept(response);
                     } else if (Futures.cause(failure) instanceof PaxosException.NotHere) {
                         return NO_GROUP;
                     }
@@ -153,11 +153,11 @@ public final class Caller {
     /**
      * Retries a request that was rejected because a queue was full. The retry is safe because the request was not sent.
      */
-    private static CompletableFuture<Answer> callRetryingOverload(
-            Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
+    private static CompletableFuture<Response> callRetryingOverload(
+            Request request, Function<Request, CompletableFuture<Response>> call, RetryBackoff retryBackoff) {
         return call.apply(request)
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.Overloaded
-                                && !retryBackoff.isOver()
+                                && !retryBackoff.isExpired()
                         ? retryBackoff.pause().thenCompose(paused -> callRetryingOverload(request, call, retryBackoff))
                         : failedFuture(failure));
     }
@@ -166,8 +166,8 @@ public final class Caller {
      * Retries while the directory group does not exist, because the hosts need a moment to create that group on their
      * first start.
      */
-    private CompletableFuture<Answer> callDirectory(
-            Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
+    private CompletableFuture<Response> callDirectory(
+            Request request, Function<Request, CompletableFuture<Response>> call, RetryBackoff retryBackoff) {
         return callRetryingOverload(request, call, retryBackoff)
                 .thenApply(this::accept)
                 .exceptionallyCompose(failure -> {
@@ -182,24 +182,24 @@ public final class Caller {
                 });
     }
 
-    private Answer accept(Answer answer) {
-        seen.accumulateAndGet(answer.getClock(), Math::max);
-        if (format == 0 && answer.getFormat() >= Messages.FORMAT_2) {
+    private Response accept(Response response) {
+        seen.accumulateAndGet(response.getClock(), Math::max);
+        if (format == 0 && response.getFormat() >= Messages.FORMAT_2) {
             format = Messages.FORMAT_2;
         }
-        if (answer.getStatus() == Status.INVALID) {
-            throw new PaxosException.NotExecuted(answer.getText());
-        } else if (answer.getStatus() == Status.TIMELESS) {
+        if (response.getStatus() == Status.INVALID) {
+            throw new PaxosException.NotExecuted(response.getText());
+        } else if (response.getStatus() == Status.TIMELESS) {
             throw new RangesException.WrongClock("the host that leads the group \""
-                    + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot read its clock: " + answer.getText());
+                    + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot read its clock: " + response.getText());
         }
-        return answer;
+        return response;
     }
 
     /** {@return the exception to throw when a range keeps rejecting an operation's timestamp as too far ahead} */
-    static RangesException.WrongClock ahead(int range, Answer answer, RetryBackoff retryBackoff) {
+    static RangesException.WrongClock ahead(int range, Response response, RetryBackoff retryBackoff) {
         return new RangesException.WrongClock(
-                retryBackoff.giveUp("the log time of range " + range + " is at " + Time.show(answer.getTimestamp())
+                retryBackoff.giveUp("the log time of range " + range + " is at " + Time.show(response.getTimestamp())
                         + ", but the IntervalClock may be more than 5 s ahead of that. Compare the clocks and error"
                         + " bounds of all hosts and of this client"));
     }

@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.CheckFailedException;
 import dev.multipaxos.ranges.RangesException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
@@ -89,18 +89,19 @@ public final class ClientTransaction {
         Commit commit = new Commit(client, operations, reserved == null ? 0 : reserved.id);
         operations.reads().forEach(read -> newestRead = Math.max(newestRead, read.newest()));
         return commit.run()
-                .whenComplete((outcome, failure) ->
-                        attempt.forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
-                .thenCompose(outcome -> switch (outcome.answer().getStatus()) {
+                .whenComplete((outcome, failure) -> attempt.forgetCached(
+                        outcome != null && outcome.response().getStatus() == Status.OK))
+                .thenCompose(outcome -> switch (outcome.response().getStatus()) {
                     case OK ->
-                        acknowledge(outcome.answer().getTimestamp()).thenCompose(past -> slowDown(commit.pauseNanos()));
+                        acknowledge(outcome.response().getTimestamp())
+                                .thenCompose(past -> slowDown(commit.pauseNanos()));
                     case FAILED -> {
-                        Version found = outcome.answer().getVersions(0);
+                        Version found = outcome.response().getVersions(0);
                         newestRead = Math.max(newestRead, found.getTimestamp());
                         throw attempt.failure(found);
                     }
                     default ->
-                        prepareAnother(commit, outcome.range(), outcome.answer())
+                        prepareAnother(commit, outcome.range(), outcome.response())
                                 .thenApply(paused -> false);
                 });
     }
@@ -137,9 +138,9 @@ public final class ClientTransaction {
                 });
     }
 
-    private CompletableFuture<Void> prepareAnother(Commit failed, int range, Answer refusal) {
+    private CompletableFuture<Void> prepareAnother(Commit failed, int range, Response refusal) {
         attempt = new Attempt(client, false);
-        if (retryBackoff.isOver()) {
+        if (retryBackoff.isExpired()) {
             return failedFuture(giveUp(range, refusal));
         }
         if (refusal.hasHolder()) {
@@ -149,7 +150,7 @@ public final class ClientTransaction {
         return pause(failed, refusal, groups.nanoTime() - attemptNanos).thenRun(() -> attemptNanos = groups.nanoTime());
     }
 
-    private CompletableFuture<Void> pause(Commit failed, Answer refusal, long tookNanos) {
+    private CompletableFuture<Void> pause(Commit failed, Response refusal, long tookNanos) {
         if (refusal.getStatus() == Status.MOVED) {
             return retryBackoff.pauseForMove();
         }
@@ -177,7 +178,7 @@ public final class ClientTransaction {
         });
     }
 
-    private RuntimeException giveUp(int range, Answer refusal) {
+    private RuntimeException giveUp(int range, Response refusal) {
         if (refusal.getAhead() > 0) {
             return new RangesException.Conflict(
                     retryBackoff.giveUp(

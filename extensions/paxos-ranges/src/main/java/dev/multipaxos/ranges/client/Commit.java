@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decide;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
@@ -14,6 +13,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Reservation;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -40,9 +40,9 @@ final class Commit {
      * The response of one range. The response that is returned for the whole attempt is either OK or the first
      * rejection.
      */
-    record Outcome(int range, Answer answer) {}
+    record Outcome(int range, Response response) {}
 
-    private static final Outcome UNCHANGED = new Outcome(0, Answer.getDefaultInstance());
+    private static final Outcome UNCHANGED = new Outcome(0, Response.getDefaultInstance());
 
     private final RangeClient client;
     private final Caller caller;
@@ -83,8 +83,8 @@ final class Commit {
      */
     CompletableFuture<Outcome> run() {
         return runOnce()
-                .thenCompose(
-                        outcome -> outcome.answer().getStatus() == Status.LATE ? runOnce() : completedFuture(outcome));
+                .thenCompose(outcome ->
+                        outcome.response().getStatus() == Status.LATE ? runOnce() : completedFuture(outcome));
     }
 
     private CompletableFuture<Outcome> runOnce() {
@@ -165,7 +165,7 @@ final class Commit {
         List<CompletableFuture<Outcome>> checks = new ArrayList<>();
         parts.forEach((range, part) -> checks.add(caller.read(
                         range, Groups.Reach.LINEARIZABLE, Request.newBuilder().setCheck(part))
-                .thenApply(answer -> outcome(range, answer))));
+                .thenApply(response -> outcome(range, response))));
         return Futures.all(checks).thenApply(outcomes -> refusal(outcomes).orElse(UNCHANGED));
     }
 
@@ -194,7 +194,7 @@ final class Commit {
                         return abort(prepared, transaction).thenApply(aborted -> refusal.get());
                     }
                     long end = prepared.stream()
-                            .mapToLong(one -> one.answer().getHolder().getEnd())
+                            .mapToLong(one -> one.response().getHolder().getEnd())
                             .min()
                             .orElseThrow();
                     Decide decide = Decide.newBuilder()
@@ -223,12 +223,12 @@ final class Commit {
                     }
                 })
                 .thenCompose(decided -> {
-                    if (decided.answer().getStatus() != Status.OK) {
+                    if (decided.response().getStatus() != Status.OK) {
                         return abort(prepared, decide.getTransaction()).thenApply(aborted -> decided);
                     }
                     Decision commit = Decision.newBuilder()
                             .setTransaction(decide.getTransaction())
-                            .setTimestamp(decided.answer().getTimestamp())
+                            .setTimestamp(decided.response().getTimestamp())
                             .addAllParticipants(decide.getParticipantsList())
                             .build();
                     client.finishLater(client.transactionResolver.complete(coordinator, commit));
@@ -242,7 +242,7 @@ final class Commit {
      */
     private CompletableFuture<Void> abort(List<Outcome> prepared, long transaction) {
         List<Integer> holding = prepared.stream()
-                .filter(one -> one.answer().getStatus() == Status.OK)
+                .filter(one -> one.response().getStatus() == Status.OK)
                 .map(Outcome::range)
                 .toList();
         return client.transactionResolver
@@ -251,7 +251,7 @@ final class Commit {
     }
 
     private CompletableFuture<Outcome> propose(int range, Request.Builder command) {
-        return caller.propose(range, command).thenApply(answer -> outcome(range, answer));
+        return caller.propose(range, command).thenApply(response -> outcome(range, response));
     }
 
     /** {@return the longest pause that a range has requested in order to slow down its writers} */
@@ -259,17 +259,17 @@ final class Commit {
         return pauseNanos.get();
     }
 
-    private Outcome outcome(int range, Answer answer) {
-        pauseNanos.accumulateAndGet(answer.getPauseNanos(), Math::max);
-        if (answer.getStatus() == Status.MOVED) {
+    private Outcome outcome(int range, Response response) {
+        pauseNanos.accumulateAndGet(response.getPauseNanos(), Math::max);
+        if (response.getStatus() == Status.MOVED) {
             client.routes.forget(range);
         }
-        return new Outcome(range, answer);
+        return new Outcome(range, response);
     }
 
     private static Optional<Outcome> refusal(List<Outcome> outcomes) {
         return outcomes.stream()
-                .filter(one -> one.answer().getStatus() != Status.OK)
+                .filter(one -> one.response().getStatus() != Status.OK)
                 .findFirst();
     }
 

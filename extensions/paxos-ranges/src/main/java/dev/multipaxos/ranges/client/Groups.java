@@ -1,7 +1,7 @@
 package dev.multipaxos.ranges.client;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.transport.netty.HostClient;
 import java.util.concurrent.CompletableFuture;
@@ -24,9 +24,9 @@ public interface Groups {
     }
 
     /** Proposes a command, which is executed at most once. */
-    CompletableFuture<Answer> propose(int group, Request command);
+    CompletableFuture<Response> propose(int group, Request command);
 
-    CompletableFuture<Answer> read(int group, Reach reach, Request query);
+    CompletableFuture<Response> read(int group, Reach reach, Request query);
 
     CompletableFuture<Void> sleep(long nanos);
 

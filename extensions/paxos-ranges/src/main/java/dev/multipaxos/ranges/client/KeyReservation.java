@@ -68,12 +68,12 @@ final class KeyReservation {
         return claim().thenCompose(outcomes -> {
                     CompletableFuture<Void> turn = Futures.done();
                     for (Commit.Outcome outcome : outcomes) {
-                        int ahead = outcome.answer().getAhead();
+                        int ahead = outcome.response().getAhead();
                         turn = turn.thenCompose(
                                 before -> awaitTurn(outcome.range(), ahead, ahead, caller.groups.nanoTime(), deadline));
                     }
                     return turn.thenApply(waited ->
-                            outcomes.stream().allMatch(one -> one.answer().getStatus() == Status.OK));
+                            outcomes.stream().allMatch(one -> one.response().getStatus() == Status.OK));
                 })
                 .handle((isReserved, failure) -> {
                     lifetime = caller.retryBackoff();
@@ -96,7 +96,7 @@ final class KeyReservation {
                 .thenCompose(ready -> {
                     List<CompletableFuture<Commit.Outcome>> calls = new ArrayList<>();
                     ranges.forEach((range, keys) -> calls.add(caller.propose(range, command.apply(keys))
-                            .thenApply(answer -> new Commit.Outcome(range, answer))));
+                            .thenApply(response -> new Commit.Outcome(range, response))));
                     return Futures.all(calls);
                 });
         lastSent = sent;
@@ -108,16 +108,16 @@ final class KeyReservation {
      * estimated from the progress so far.
      */
     private CompletableFuture<Void> awaitTurn(
-            int range, int ahead, int aheadAtFirst, long begunNanos, RetryBackoff deadline) {
-        if (ahead == 0 || deadline.isOver()) {
+            int range, int ahead, int aheadAtFirst, long startNanos, RetryBackoff deadline) {
+        if (ahead == 0 || deadline.isExpired()) {
             return Futures.done();
         }
-        long eachNanos = (caller.groups.nanoTime() - begunNanos) / Math.max(1, aheadAtFirst - ahead + 1);
+        long eachNanos = (caller.groups.nanoTime() - startNanos) / Math.max(1, aheadAtFirst - ahead + 1);
         return caller.groups
                 .sleep(ahead * Math.max(POLL_NANOS_MIN, Math.min(eachNanos / 3, POLL_NANOS_MAX)))
                 .thenCompose(slept -> caller.read(
                         range, Groups.Reach.LEADER, Request.newBuilder().setTurn(id)))
-                .thenCompose(answer -> awaitTurn(range, answer.getAhead(), aheadAtFirst, begunNanos, deadline));
+                .thenCompose(response -> awaitTurn(range, response.getAhead(), aheadAtFirst, startNanos, deadline));
     }
 
     private void renewLater() {
@@ -129,7 +129,7 @@ final class KeyReservation {
     }
 
     private synchronized boolean isActive() {
-        return !isReleased && !lifetime.isOver();
+        return !isReleased && !lifetime.isExpired();
     }
 
     synchronized CompletableFuture<?> release() {

@@ -1,7 +1,7 @@
 package dev.multipaxos.ranges.client;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.List;
@@ -17,12 +17,12 @@ import java.util.Optional;
  */
 public record Page(Span keys, List<Version> versions, long timestamp, long newest) {
 
-    static Page of(Span asked, Answer answer) {
+    static Page of(Span requested, Response response) {
         return new Page(
-                answer.hasRest() ? asked.below(answer.getRest().getKey()) : asked,
-                answer.getVersionsList(),
-                answer.getTimestamp(),
-                answer.getNewest());
+                response.hasRest() ? requested.below(response.getRest().getKey()) : requested,
+                response.getVersionsList(),
+                response.getTimestamp(),
+                response.getNewest());
     }
 
     /** {@return the value, if one key was read} */

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
@@ -59,8 +59,8 @@ public final class RangeAdmin {
 
     private CompletableFuture<Described> describe(Route route) {
         return caller.describe(route.getRange(), Groups.Reach.LEADER, Measure.NOTHING)
-                .handle((answer, failure) ->
-                        new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
+                .handle((response, failure) ->
+                        new Described(route, failure == null && response.hasSummary() ? response.getSummary() : null));
     }
 
     /**
@@ -86,7 +86,7 @@ public final class RangeAdmin {
 
     /** Splits like {@link #split}, but does not pin the boundary, so that an automatic merge may undo the split. */
     public CompletableFuture<Void> splitMergeable(ByteString key, Duration deadline) {
-        Supplier<CompletableFuture<Answer>> command =
+        Supplier<CompletableFuture<Response>> command =
                 () -> query(Request.newBuilder().setLookup(key))
                         .thenApply(page -> border(key).toBuilder()
                                 .setRange(page.getRoutes(0).getRange()))
@@ -97,7 +97,7 @@ public final class RangeAdmin {
     /** {@return the transfers (splits and merges) in progress; only as many as fit into one response} */
     CompletableFuture<List<Transfer>> transfers() {
         return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance()))
-                .thenApply(Answer::getTransfersList);
+                .thenApply(Response::getTransfersList);
     }
 
     /** {@return the routes (ranges with their spans of keys), which cover each key exactly once, in key order} */
@@ -116,11 +116,11 @@ public final class RangeAdmin {
         });
     }
 
-    private CompletableFuture<Answer> query(Request.Builder query) {
+    private CompletableFuture<Response> query(Request.Builder query) {
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LINEARIZABLE, query);
     }
 
-    private CompletableFuture<Answer> propose(Request.Builder command) {
+    private CompletableFuture<Response> propose(Request.Builder command) {
         return caller.propose(GroupNames.DIRECTORY, command);
     }
 
@@ -134,44 +134,44 @@ public final class RangeAdmin {
      * done.
      */
     private CompletableFuture<Void> change(
-            Supplier<CompletableFuture<Answer>> command,
+            Supplier<CompletableFuture<Response>> command,
             ByteString key,
             RetryBackoff retryBackoff,
             boolean isRecorded) {
         return command.get()
                 .exceptionallyCompose(failure -> failedFuture(
                         isRecorded ? outcomeUnknown(key, Futures.cause(failure).getMessage()) : failure))
-                .thenCompose(answer -> {
-                    if (answer.getStatus() == Status.DONE) {
+                .thenCompose(response -> {
+                    if (response.getStatus() == Status.DONE) {
                         return Futures.done();
-                    } else if (isRecorded && answer.getStatus() == Status.OK) {
+                    } else if (isRecorded && response.getStatus() == Status.OK) {
                         return failedFuture(outcomeUnknown(
                                 key,
                                 "the first attempt was aborted, for example because the hosts have"
                                         + " reached groupsMax"));
-                    } else if (retryBackoff.isOver()) {
+                    } else if (retryBackoff.isExpired()) {
                         return failedFuture(outcomeUnknown(
                                 key,
                                 "it has not finished after "
                                         + retryBackoff.passed().toSeconds()
                                         + " s, and needs a majority of the replicas of each of the two ranges"));
                     }
-                    return awaitEnd(answer.getTransfersList(), retryBackoff)
-                            .handle((ended, failure) -> isRecorded || answer.getStatus() == Status.OK)
+                    return awaitEnd(response.getTransfersList(), retryBackoff)
+                            .handle((ended, failure) -> isRecorded || response.getStatus() == Status.OK)
                             .thenCompose(noted -> change(command, key, retryBackoff, noted));
                 });
     }
 
     /** Pauses at least once, and until a new transfer has ended. It polls with a query, which needs no fsync. */
-    private CompletableFuture<Void> awaitEnd(List<Transfer> begun, RetryBackoff retryBackoff) {
+    private CompletableFuture<Void> awaitEnd(List<Transfer> started, RetryBackoff retryBackoff) {
         CompletableFuture<Void> slept = caller.groups.sleep(POLL_NANOS);
-        if (begun.isEmpty()) {
+        if (started.isEmpty()) {
             return slept;
         }
-        long id = begun.get(0).getId();
+        long id = started.get(0).getId();
         return slept.thenCompose(nothing -> transfers())
-                .thenCompose(running -> running.stream().anyMatch(one -> one.getId() == id) && !retryBackoff.isOver()
-                        ? awaitEnd(begun, retryBackoff)
+                .thenCompose(running -> running.stream().anyMatch(one -> one.getId() == id) && !retryBackoff.isExpired()
+                        ? awaitEnd(started, retryBackoff)
                         : Futures.done());
     }
 

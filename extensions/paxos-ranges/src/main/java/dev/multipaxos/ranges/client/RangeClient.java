@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
@@ -34,7 +34,7 @@ public final class RangeClient {
     /** Transactions whose outcome has been returned to the caller but that are not yet finished in all ranges. */
     private final Set<CompletableFuture<?>> finishing = ConcurrentHashMap.newKeySet();
 
-    private final Map<Integer, SharedCall<Answer>> clockAdvances = new ConcurrentHashMap<>();
+    private final Map<Integer, SharedCall<Response>> clockAdvances = new ConcurrentHashMap<>();
 
     public RangeClient(Caller caller) {
         this.caller = caller;
@@ -83,15 +83,15 @@ public final class RangeClient {
     CompletableFuture<Page> newest(
             Span keys, int limit, Groups.Reach reach, Predicate<Holder> canIgnore, RetryBackoff retryBackoff) {
         return routes.find(keys.start()).thenCompose(place -> {
-            Span asked = keys.below(place.keys().end());
-            Read.Builder read = Read.newBuilder().setKeys(asked.toKeys()).setLimit(limit);
+            Span requested = keys.below(place.keys().end());
+            Read.Builder read = Read.newBuilder().setKeys(requested.toKeys()).setLimit(limit);
             return caller.read(place.range(), reach, Request.newBuilder().setRead(read))
-                    .thenCompose(answer -> {
-                        if (answer.getStatus() == Status.OK
-                                && (!answer.hasHolder() || canIgnore.test(answer.getHolder()))) {
-                            return completedFuture(Page.of(asked, answer));
+                    .thenCompose(response -> {
+                        if (response.getStatus() == Status.OK
+                                && (!response.hasHolder() || canIgnore.test(response.getHolder()))) {
+                            return completedFuture(Page.of(requested, response));
                         }
-                        return prepareRetry(place.range(), asked, answer, retryBackoff)
+                        return prepareRetry(place.range(), requested, response, retryBackoff)
                                 .thenCompose(past ->
                                         newest(keys, limit, Groups.Reach.LINEARIZABLE, canIgnore, retryBackoff));
                     });
@@ -102,18 +102,18 @@ public final class RangeClient {
      * Prepares a retry and then backs off. If the keys have moved, their range is looked up again. If a transaction has
      * locked the keys, this method tries to learn that transaction's outcome and to finish it.
      */
-    CompletableFuture<Void> prepareRetry(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
-        if (answer.hasHolder()) {
+    CompletableFuture<Void> prepareRetry(int range, Span keys, Response response, RetryBackoff retryBackoff) {
+        if (response.hasHolder()) {
             return transactionResolver
-                    .onBlocked(range, answer.getHolder(), retryBackoff)
-                    .thenCompose(
-                            asked -> retryBackoff.pause(() -> TransactionResolver.describe(range, answer.getHolder())));
+                    .onBlocked(range, response.getHolder(), retryBackoff)
+                    .thenCompose(ignored ->
+                            retryBackoff.pause(() -> TransactionResolver.describe(range, response.getHolder())));
         }
-        if (routes.onMoved(range, answer)) {
+        if (routes.onMoved(range, response)) {
             // This command opens a session with the receiving range during the wait, instead of after it.
-            Futures.logFailure(advanceClock(answer.getTransfers(0).getTo()));
+            Futures.logFailure(advanceClock(response.getTransfers(0).getTo()));
         }
-        return retryBackoff.isOver()
+        return retryBackoff.isExpired()
                 ? failedFuture(new PaxosException.Unavailable(retryBackoff.giveUp(moved(range, keys.toString()))))
                 : retryBackoff.pauseForMove();
     }
@@ -128,12 +128,12 @@ public final class RangeClient {
      * Advances the clock from which a range assigns timestamps, by proposing one log entry. A view (a snapshot read)
      * must wait until that clock has reached the view's timestamp. All waiting views share the entry (R8).
      */
-    CompletableFuture<Answer> advanceClock(int range) {
-        SharedCall<Answer> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());
+    CompletableFuture<Response> advanceClock(int range) {
+        SharedCall<Response> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(
                 () -> caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                         .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)))
-                        .whenComplete((answer, failure) -> clockAdvances.remove(range, hearing)));
+                        .whenComplete((response, failure) -> clockAdvances.remove(range, hearing)));
     }
 
     /** Finishes a transaction in the background, after the call has returned. */

@@ -21,13 +21,13 @@ public final class RetryBackoff {
 
     private final Groups groups;
     private final Duration deadline;
-    private final long begunNanos;
+    private final long startNanos;
     private int pauses;
 
     RetryBackoff(Groups groups, Duration deadline) {
         this.groups = groups;
         this.deadline = deadline;
-        this.begunNanos = groups.nanoTime();
+        this.startNanos = groups.nanoTime();
     }
 
     /** {@return the number of pauses so far} */
@@ -36,10 +36,10 @@ public final class RetryBackoff {
     }
 
     Duration passed() {
-        return Duration.ofNanos(groups.nanoTime() - begunNanos);
+        return Duration.ofNanos(groups.nanoTime() - startNanos);
     }
 
-    boolean isOver() {
+    boolean isExpired() {
         return passed().compareTo(deadline) >= 0;
     }
 
@@ -78,7 +78,7 @@ public final class RetryBackoff {
 
     /** Pauses, or fails with {@link PaxosException.Unavailable} if the deadline has passed. */
     public CompletableFuture<Void> pause(Supplier<String> why) {
-        return isOver() ? failedFuture(new PaxosException.Unavailable(giveUp(why.get()))) : pause();
+        return isExpired() ? failedFuture(new PaxosException.Unavailable(giveUp(why.get()))) : pause();
     }
 
     String giveUp(String why) {

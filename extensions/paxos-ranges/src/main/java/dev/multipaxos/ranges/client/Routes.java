@@ -3,8 +3,8 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -69,8 +69,8 @@ final class Routes {
      *
      * @return whether the response made this client follow a new transfer
      */
-    synchronized boolean onMoved(int range, Answer answer) {
-        Transfer transfer = answer.getTransfersCount() > 0 ? answer.getTransfers(0) : null;
+    synchronized boolean onMoved(int range, Response response) {
+        Transfer transfer = response.getTransfersCount() > 0 ? response.getTransfers(0) : null;
         boolean isFollowed = transfer != null && followed != null && followed.getId() == transfer.getId();
         if (transfer != null && transfer.getFrom() == range) {
             followed = transfer;
@@ -100,7 +100,7 @@ final class Routes {
         return was;
     }
 
-    private synchronized void learn(Answer page) {
+    private synchronized void learn(Response page) {
         for (Route route : page.getRoutesList()) {
             Span keys = Span.of(route.getKeys());
             put(route.getRange(), keys);

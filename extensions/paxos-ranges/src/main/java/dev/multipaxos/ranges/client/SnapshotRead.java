@@ -5,9 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.RangesException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.List;
@@ -84,17 +84,17 @@ public final class SnapshotRead implements Source {
 
     private CompletableFuture<Page> read(Span keys, int limit, Groups.Reach reach, RetryBackoff retryBackoff) {
         return client.routes.find(keys.start()).thenCompose(place -> {
-            Span asked = keys.below(place.keys().end());
+            Span requested = keys.below(place.keys().end());
             Read.Builder read = Read.newBuilder()
-                    .setKeys(asked.toKeys())
+                    .setKeys(requested.toKeys())
                     .setLimit(limit)
                     .setAt(Math.max(at, 1))
                     .setOrLater(!isFixed);
             return client.caller
                     .read(place.range(), reach, Request.newBuilder().setRead(read))
-                    .thenCompose(answer -> answer.getStatus() == Status.OK
-                            ? completedFuture(take(Page.of(asked, answer)))
-                            : handleRejection(place.range(), asked, answer, retryBackoff)
+                    .thenCompose(response -> response.getStatus() == Status.OK
+                            ? completedFuture(take(Page.of(requested, response)))
+                            : handleRejection(place.range(), requested, response, retryBackoff)
                                     .thenCompose(past -> read(keys, limit, Groups.Reach.LINEARIZABLE, retryBackoff)));
         });
     }
@@ -107,15 +107,16 @@ public final class SnapshotRead implements Source {
         return page;
     }
 
-    private CompletableFuture<Void> handleRejection(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
-        return switch (answer.getStatus()) {
+    private CompletableFuture<Void> handleRejection(
+            int range, Span keys, Response response, RetryBackoff retryBackoff) {
+        return switch (response.getStatus()) {
             case BEHIND -> client.advanceClock(range).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
             case FORGOTTEN ->
                 failedFuture(new RangesException.TooOld("the view reads at " + Time.show(at) + ", but range " + range
-                        + " is at " + Time.show(answer.getClock())
+                        + " is at " + Time.show(response.getClock())
                         + ". A range keeps overwritten versions for 60 s, and at most 32 MiB of them: read"
                         + " less in one view, and continue in a new view"));
-            default -> client.prepareRetry(range, keys, answer, retryBackoff);
+            default -> client.prepareRetry(range, keys, response, retryBackoff);
         };
     }
 
@@ -123,15 +124,15 @@ public final class SnapshotRead implements Source {
      * If the range's clock is behind the view's preferred timestamp, lowers that timestamp to the clock's value. The
      * timestamp never falls below {@code floor}.
      */
-    private CompletableFuture<Void> onClockAdvanced(int range, Answer heard, RetryBackoff retryBackoff) {
+    private CompletableFuture<Void> onClockAdvanced(int range, Response heard, RetryBackoff retryBackoff) {
         if (heard.getStatus() == Status.AHEAD) {
-            return retryBackoff.isOver()
+            return retryBackoff.isExpired()
                     ? failedFuture(Caller.ahead(range, heard, retryBackoff))
                     : retryBackoff.pause();
         } else if (heard.getStatus() == Status.OK) {
             at = Math.max(floor, Math.min(at, heard.getClock()));
         }
-        return at <= heard.getClock() && !retryBackoff.isOver()
+        return at <= heard.getClock() && !retryBackoff.isExpired()
                 ? Futures.done()
                 : retryBackoff.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
     }

@@ -59,10 +59,10 @@ final class Time {
     private static final int ATTEMPTS_MAX = 8;
 
     /**
-     * A clock reading. The interval contained the true time at some moment between {@code askedNanos} and {@code
-     * answeredNanos}, which are monotonic clock values.
+     * A clock reading. The interval contained the true time at some moment between {@code requestedNanos} and {@code
+     * respondedNanos}, which are monotonic clock values.
      */
-    private record Reading(Interval interval, long askedNanos, long answeredNanos) {}
+    private record Reading(Interval interval, long requestedNanos, long respondedNanos) {}
 
     private final Groups groups;
     private final @Nullable Supplier<Interval> own;
@@ -136,7 +136,7 @@ final class Time {
 
     private boolean isOld(Reading reading) {
         return own != null
-                || groups.nanoTime() - reading.answeredNanos()
+                || groups.nanoTime() - reading.respondedNanos()
                         > (reading.interval().getBounded() ? BOUNDED_NANOS : HYBRID_NANOS);
     }
 
@@ -155,7 +155,7 @@ final class Time {
     private CompletableFuture<Reading> readRemoteClock(int triesLeft) {
         return take(remoteClock).thenCompose(reading -> {
             long usualNanos = Math.min(2 * tripNanos + BOUNDED_NANOS, TRIP_NANOS_MAX);
-            tripNanos = reading.answeredNanos() - reading.askedNanos();
+            tripNanos = reading.respondedNanos() - reading.requestedNanos();
             if (tripNanos <= usualNanos || !reading.interval().getBounded()) {
                 return completedFuture(keep(reading));
             }
@@ -169,8 +169,8 @@ final class Time {
     }
 
     private CompletableFuture<Reading> take(Supplier<CompletableFuture<Interval>> clock) {
-        long askedNanos = groups.nanoTime();
-        return clock.get().thenApply(interval -> new Reading(interval, askedNanos, groups.nanoTime()));
+        long requestedNanos = groups.nanoTime();
+        return clock.get().thenApply(interval -> new Reading(interval, requestedNanos, groups.nanoTime()));
     }
 
     private Reading keep(Reading reading) {
@@ -187,8 +187,9 @@ final class Time {
         Interval then = reading.interval();
         double margin = then.getBounded() ? Timing.LEASE_MARGIN : 0;
         return then.toBuilder()
-                .setEarliest(then.getEarliest() + (long) ((nanos - reading.answeredNanos()) * (1 - margin) / 1_000))
-                .setLatest(then.getLatest() + (long) Math.ceil((nanos - reading.askedNanos()) * (1 + margin) / 1_000))
+                .setEarliest(then.getEarliest() + (long) ((nanos - reading.respondedNanos()) * (1 - margin) / 1_000))
+                .setLatest(
+                        then.getLatest() + (long) Math.ceil((nanos - reading.requestedNanos()) * (1 + margin) / 1_000))
                 .build();
     }
 
@@ -214,7 +215,7 @@ final class Time {
         }
         if (isFromWrongClock(timestamp)) {
             return Futures.done();
-        } else if (retryBackoff.isOver()) {
+        } else if (retryBackoff.isExpired()) {
             return failedFuture(new RangesException.WrongClock(retryBackoff.giveUp("the timestamp " + show(timestamp)
                     + " is not certainly in the past, because the time may be as early as "
                     + show(timestamp - leftMicros)

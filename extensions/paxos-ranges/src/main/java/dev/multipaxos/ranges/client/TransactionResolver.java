@@ -1,9 +1,9 @@
 package dev.multipaxos.ranges.client;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ public final class TransactionResolver {
      * The number of backoff pauses before a blocked client queries the coordinator. Usually, the client that started
      * the blocking transaction finishes that transaction before then.
      */
-    private static final int PAUSES_BEFORE_ASKING = 2;
+    private static final int PAUSES_BEFORE_RESOLVING = 2;
 
     /** After waiting this long, a client advances the coordinator's clock so that the transaction can expire. */
     private static final Duration ADVANCE_CLOCK_AFTER = Duration.ofMillis(500);
@@ -34,7 +34,7 @@ public final class TransactionResolver {
 
     /** Resolves a blocking transaction if the client that started it does not appear to be finishing it. */
     public CompletableFuture<Void> onBlocked(int range, Holder holder, RetryBackoff retryBackoff) {
-        return retryBackoff.pauses() < PAUSES_BEFORE_ASKING
+        return retryBackoff.pauses() < PAUSES_BEFORE_RESOLVING
                 ? Futures.done()
                 : resolve(range, holder, retryBackoff.passed().compareTo(ADVANCE_CLOCK_AFTER) >= 0);
     }
@@ -57,19 +57,19 @@ public final class TransactionResolver {
      * time, so that the transaction still expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
-        Request.Builder ask = Request.newBuilder().setAsk(holder).setSeen(clock);
-        CompletableFuture<Answer> asked = advancesClock
-                ? caller.proposeTimed(holder.getCoordinator(), ask)
-                : caller.read(holder.getCoordinator(), Groups.Reach.LINEARIZABLE, ask);
-        return asked.thenCompose(answer -> switch (answer.getStatus()) {
-            case OK -> finish(List.of(range), holder.getTransaction(), answer.getTimestamp());
+        Request.Builder request = Request.newBuilder().setAsk(holder).setSeen(clock);
+        CompletableFuture<Response> pending = advancesClock
+                ? caller.proposeTimed(holder.getCoordinator(), request)
+                : caller.read(holder.getCoordinator(), Groups.Reach.LINEARIZABLE, request);
+        return pending.thenCompose(response -> switch (response.getStatus()) {
+            case OK -> finish(List.of(range), holder.getTransaction(), response.getTimestamp());
             case LATE, MOVED -> abort(List.of(range), holder.getTransaction());
             case UNDECIDED ->
-                advancesClock && caller.time.isFromWrongClock(answer.getClock())
+                advancesClock && caller.time.isFromWrongClock(response.getClock())
                         ? caller.groups
                                 .sleep(CLOCK_STEP_MICROS * 1_100)
                                 .thenCompose(
-                                        slept -> resolve(range, holder, true, answer.getClock() + CLOCK_STEP_MICROS))
+                                        slept -> resolve(range, holder, true, response.getClock() + CLOCK_STEP_MICROS))
                         : Futures.done();
             default -> Futures.done();
         });

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.CheckFailedException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decide;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
@@ -13,6 +12,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -39,7 +39,7 @@ final class Commits {
     private Commits() {}
 
     /** Commits a transaction that lies entirely in this range. */
-    static Answer.Builder commit(RangeState state, Part part) {
+    static Response.Builder commit(RangeState state, Part part) {
         return admit(state, part, false, evaluated -> write(state, evaluated));
     }
 
@@ -48,11 +48,11 @@ final class Commits {
      *
      * @param accept called if the checks pass, with the part's updates replaced by plain reads and writes
      */
-    private static Answer.Builder admit(
-            RangeState state, Part part, boolean locks, Function<Part, Answer.Builder> accept) {
+    private static Response.Builder admit(
+            RangeState state, Part part, boolean locks, Function<Part, Response.Builder> accept) {
         ByteString reserved = state.claims.reservedKey(part, locks);
         if (reserved != null && state.span.contains(reserved)) {
-            return Messages.answer(Status.HELD).addKeys(reserved).setAhead(1);
+            return Messages.response(Status.HELD).addKeys(reserved).setAhead(1);
         }
         Part evaluated = part;
         Version failed = null;
@@ -63,11 +63,11 @@ final class Commits {
         }
         // Certify before reporting a failed update. A prepared transaction may be about to change the update's key, and
         // the update might then succeed.
-        Answer.Builder refusal = certify(state, evaluated);
+        Response.Builder refusal = certify(state, evaluated);
         if (refusal != null) {
             return refusal;
         } else if (failed != null) {
-            return Messages.answer(Status.FAILED).addVersions(failed);
+            return Messages.response(Status.FAILED).addVersions(failed);
         }
         String full = state.claims.full();
         return full != null && !full.isEmpty() && growth(state, evaluated) > 0
@@ -122,19 +122,19 @@ final class Commits {
         return bytes;
     }
 
-    private static Answer.Builder write(RangeState state, Part part) {
+    private static Response.Builder write(RangeState state, Part part) {
         state.write(part, ++state.clock);
-        return Messages.answer(Status.OK).setTimestamp(state.clock);
+        return Messages.response(Status.OK).setTimestamp(state.clock);
     }
 
-    static Answer.Builder prepare(RangeState state, Prepare prepare) {
+    static Response.Builder prepare(RangeState state, Prepare prepare) {
         if (state.preparedTransactions.has(prepare.getTransaction())) {
             return Messages.invalid("transaction " + prepare.getTransaction() + " is prepared already");
         }
         return admit(state, prepare.getPart(), true, evaluated -> hold(state, prepare, evaluated));
     }
 
-    private static Answer.Builder hold(RangeState state, Prepare prepare, Part part) {
+    private static Response.Builder hold(RangeState state, Prepare prepare, Part part) {
         long timestamp = ++state.clock;
         Holder holder = Holder.newBuilder()
                 .setTransaction(prepare.getTransaction())
@@ -146,75 +146,75 @@ final class Commits {
                 .setTimestamp(timestamp)
                 .setPart(part)
                 .build());
-        return Messages.answer(Status.OK).setTimestamp(timestamp).setHolder(holder);
+        return Messages.response(Status.OK).setTimestamp(timestamp).setHolder(holder);
     }
 
     /**
      * Applies the log entry that commits the transaction. The commit timestamp comes from this range's clock, which has
      * already reached the timestamp of every prepared part (R3).
      */
-    static Answer.Builder decide(RangeState state, Decide decide) {
+    static Response.Builder decide(RangeState state, Decide decide) {
         if (state.clock > decide.getEnd()) {
-            return Messages.answer(Status.LATE); // The transaction may already have been reported as aborted (R4).
+            return Messages.response(Status.LATE); // The transaction may already have been reported as aborted (R4).
         }
-        Answer.Builder answer = commit(state, decide.getPart());
-        if (answer.getStatus() == Status.OK) {
+        Response.Builder response = commit(state, decide.getPart());
+        if (response.getStatus() == Status.OK) {
             state.decided.put(
                     decide.getTransaction(),
                     Decision.newBuilder()
                             .setTransaction(decide.getTransaction())
-                            .setTimestamp(answer.getTimestamp())
+                            .setTimestamp(response.getTimestamp())
                             .addAllParticipants(decide.getParticipantsList())
                             .build());
         }
-        return answer;
+        return response;
     }
 
-    static Answer.Builder finish(RangeState state, Decision decision) {
+    static Response.Builder finish(RangeState state, Decision decision) {
         Held held = state.preparedTransactions.remove(decision.getTransaction());
         if (held != null && decision.getTimestamp() > 0) {
             // Later transactions on these keys must get higher timestamps (R3).
             state.advanceClock(decision.getTimestamp());
             state.write(held.getPart(), decision.getTimestamp());
         }
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
-    static Answer.Builder forget(RangeState state, long transaction) {
+    static Response.Builder forget(RangeState state, long transaction) {
         state.decided.remove(transaction);
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     /**
      * Returns a transaction's outcome. An undecided transaction counts as aborted once the clock has passed its
      * deadline. The clock never goes back, so the abort need not be recorded (R4).
      */
-    static Answer.Builder ask(RangeState state, Holder holder) {
+    static Response.Builder outcome(RangeState state, Holder holder) {
         Decision decision = state.decided.get(holder.getTransaction());
         if (decision != null) {
-            return Messages.answer(Status.OK).setTimestamp(decision.getTimestamp());
+            return Messages.response(Status.OK).setTimestamp(decision.getTimestamp());
         }
-        return Messages.answer(state.clock > holder.getEnd() ? Status.LATE : Status.UNDECIDED);
+        return Messages.response(state.clock > holder.getEnd() ? Status.LATE : Status.UNDECIDED);
     }
 
     /** Certifies a read-only transaction, which needs no log entry (R10). */
-    static Answer.Builder check(RangeState state, Part part) {
-        Answer.Builder refusal = certify(state, part);
-        return refusal != null ? refusal : Messages.answer(Status.OK);
+    static Response.Builder check(RangeState state, Part part) {
+        Response.Builder refusal = certify(state, part);
+        return refusal != null ? refusal : Messages.response(Status.OK);
     }
 
     /**
      * {@return the rejection if this range's part of a transaction cannot commit now, or null if the part can commit}
      */
-    private static Answer.@Nullable Builder certify(RangeState state, Part part) {
+    private static Response.@Nullable Builder certify(RangeState state, Part part) {
         for (Relied read : part.getReadsList()) {
             Span keys = Span.of(read.getKeys());
             if (!state.span.contains(keys)) {
-                return Messages.answer(Status.MOVED);
+                return Messages.response(Status.MOVED);
             }
             ByteString changed = changed(state, keys, read.getSince());
             if (changed != null) {
-                return Messages.answer(Status.CHANGED).addKeys(changed);
+                return Messages.response(Status.CHANGED).addKeys(changed);
             }
             Held writer = state.preparedTransactions.writer(keys);
             if (writer != null) {
@@ -224,7 +224,7 @@ final class Commits {
         for (Version write : part.getWritesList()) {
             ByteString key = write.getKey();
             if (!state.span.contains(key)) {
-                return Messages.answer(Status.MOVED);
+                return Messages.response(Status.MOVED);
             }
             Held writer = state.preparedTransactions.writer(key);
             Held other = writer != null
@@ -252,7 +252,7 @@ final class Commits {
         return null;
     }
 
-    private static Answer.Builder held(ByteString key, Held by) {
-        return Messages.answer(Status.HELD).addKeys(key).setHolder(by.getHolder());
+    private static Response.Builder held(ByteString key, Held by) {
+        return Messages.response(Status.HELD).addKeys(key).setHolder(by.getHolder());
     }
 }

@@ -6,11 +6,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.DirectoryHead;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * The directory's state machine. It maps keys to ranges and tracks the transfers in progress. A transfer moves keys
  * from one range to another in a split or merge. A range takes part in at most one transfer at a time.
  */
-public final class DirectoryMachine implements StateMachine<Request, Answer> {
+public final class DirectoryMachine implements StateMachine<Request, Response> {
 
     private static final int RANGES_MAX = 100_000;
 
@@ -68,8 +68,8 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     }
 
     @Override
-    public Answer apply(Context at, Request command) {
-        Answer.Builder answer = switch (command.getKindCase()) {
+    public Response apply(Context at, Request command) {
+        Response.Builder response = switch (command.getKindCase()) {
             case SPLIT -> split(command.getSplit());
             case MERGE -> merge(command.getMerge());
             case BEGIN -> onBegin(command.getBegin());
@@ -78,26 +78,26 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
             case END -> onEnd(command.getEnd());
             case HEAR -> {
                 highestClock = Math.max(highestClock, RangeMachine.isTime(command.getSeen()) ? command.getSeen() : 0);
-                yield Messages.answer(Status.OK);
+                yield Messages.response(Status.OK);
             }
             default -> Messages.invalid(command.getKindCase() + " is no command of the directory");
         };
-        return answer.build();
+        return response.build();
     }
 
-    private Answer.Builder split(Border border) {
+    private Response.Builder split(Border border) {
         Route route = route(border.getKey());
         Span keys = Span.of(route.getKeys());
         boolean byHand = border.getRange() == 0;
         if (!keys.contains(border.getKey()) || (!byHand && border.getRange() != route.getRange())) {
-            return Messages.answer(Status.MOVED);
+            return Messages.response(Status.MOVED);
         }
         if (isTransferring(route.getRange())) {
-            return Messages.answer(Status.HELD);
+            return Messages.response(Status.HELD);
         }
         if (keys.start().equals(border.getKey())) {
             put(keys, route.getRange(), byHand || route.getPinned());
-            return Messages.answer(Status.DONE);
+            return Messages.response(Status.DONE);
         }
         if (routes.size() + transfers.size() >= RANGES_MAX) {
             return Messages.invalid("there are " + RANGES_MAX + " ranges, and there cannot be more: merge some first");
@@ -105,23 +105,23 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         return note(route, ++lastRange, keys.from(border.getKey()), byHand);
     }
 
-    private Answer.Builder merge(Border border) {
+    private Response.Builder merge(Border border) {
         Route route = route(border.getKey());
         Map.Entry<ByteString, Route> below = routes.lowerEntry(border.getKey());
         if (isTransferring(route.getRange())) {
-            return Messages.answer(Status.HELD);
+            return Messages.response(Status.HELD);
         }
         boolean mayGo = border.getRange() == 0 || (border.getRange() == route.getRange() && !route.getPinned());
         if (below == null || !routes.containsKey(border.getKey()) || !mayGo) {
-            return Messages.answer(Status.DONE);
+            return Messages.response(Status.DONE);
         }
         int neighbour = below.getValue().getRange();
         return isTransferring(neighbour)
-                ? Messages.answer(Status.HELD)
+                ? Messages.response(Status.HELD)
                 : note(route, neighbour, Span.of(route.getKeys()), false);
     }
 
-    private Answer.Builder note(Route from, int to, Span keys, boolean pinned) {
+    private Response.Builder note(Route from, int to, Span keys, boolean pinned) {
         Transfer transfer = Transfer.newBuilder()
                 .setId(++lastTransfer)
                 .setFrom(from.getRange())
@@ -130,30 +130,30 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
                 .setPinned(pinned)
                 .build();
         transfers.put(transfer.getId(), transfer);
-        return Messages.answer(Status.OK).addTransfers(transfer);
+        return Messages.response(Status.OK).addTransfers(transfer);
     }
 
     /** Records that the group of the receiving range exists. */
-    private Answer.Builder onBegin(long id) {
-        Transfer begun = transfers.computeIfPresent(
+    private Response.Builder onBegin(long id) {
+        Transfer started = transfers.computeIfPresent(
                 id, (key, transfer) -> transfer.toBuilder().setBegun(true).build());
-        return Messages.answer(begun == null ? Status.DONE : Status.OK);
+        return Messages.response(started == null ? Status.DONE : Status.OK);
     }
 
     /**
      * Cancels a transfer, provided that it has not begun. A transfer is cancelled when the hosts have no capacity for
      * the new range's group.
      */
-    private Answer.Builder onCancel(long id) {
+    private Response.Builder onCancel(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getBegun() ? transfer : null);
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     /** Routes the keys to the receiving range, after that range has received them. */
-    private Answer.Builder onSwitch(long id) {
+    private Response.Builder onSwitch(long id) {
         Transfer transfer = transfers.get(id);
         if (transfer == null || transfer.getSwitched()) {
-            return Messages.answer(Status.DONE);
+            return Messages.response(Status.DONE);
         }
         transfers.put(id, transfer.toBuilder().setSwitched(true).build());
         Span keys = Span.of(transfer.getKeys());
@@ -164,44 +164,44 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         if (!isMerge) {
             put(keys, transfer.getTo(), transfer.getPinned());
         }
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     /** Ends a transfer after the source range has dropped the keys. */
-    private Answer.Builder onEnd(long id) {
+    private Response.Builder onEnd(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getSwitched() ? null : transfer);
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     @Override
-    public Answer query(Request query) {
-        Answer.Builder answer = Messages.answer(Status.OK);
+    public Response query(Request query) {
+        Response.Builder response = Messages.response(Status.OK);
         switch (query.getKindCase()) {
             case LOOKUP ->
                 routes.tailMap(route(query.getLookup()).getKeys().getStart()).values().stream()
                         .limit(PAGE)
-                        .forEach(answer::addRoutes);
+                        .forEach(response::addRoutes);
             case BELOW -> {
                 Map.Entry<ByteString, Route> below = routes.lowerEntry(query.getBelow());
                 if (below != null && !route(query.getBelow()).getPinned()) {
-                    answer.addRoutes(below.getValue());
+                    response.addRoutes(below.getValue());
                 }
             }
-            case TRANSFERS -> transfers.values().stream().limit(PAGE).forEach(answer::addTransfers);
-            case KNOWS -> answer.setStatus(knows(query.getKnows()) ? Status.OK : Status.DONE);
-            case NOW -> readClock(answer);
-            default -> answer = Messages.invalid(query.getKindCase() + " is no query of the directory");
+            case TRANSFERS -> transfers.values().stream().limit(PAGE).forEach(response::addTransfers);
+            case KNOWS -> response.setStatus(knows(query.getKnows()) ? Status.OK : Status.DONE);
+            case NOW -> readClock(response);
+            default -> response = Messages.invalid(query.getKindCase() + " is no query of the directory");
         }
-        return answer.setClock(highestClock)
+        return response.setClock(highestClock)
                 .setFormat(allReadFormat2.getAsBoolean() ? Messages.FORMAT_2 : 0)
                 .build();
     }
 
-    private void readClock(Answer.Builder answer) {
+    private void readClock(Response.Builder response) {
         try {
-            answer.setNow(clock.get());
+            response.setNow(clock.get());
         } catch (RuntimeException e) {
-            answer.setStatus(Status.TIMELESS).setText(String.valueOf(e.getMessage()));
+            response.setStatus(Status.TIMELESS).setText(String.valueOf(e.getMessage()));
         }
     }
 

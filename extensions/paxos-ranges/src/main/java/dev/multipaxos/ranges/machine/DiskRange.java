@@ -8,8 +8,8 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.StoredRange;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * between two slots. The apply thread and the timer of {@link DiskRanges} both lock this object, so they never use it
  * concurrently.
  */
-final class DiskRange implements ManagedStateMachine<Request, Answer> {
+final class DiskRange implements ManagedStateMachine<Request, Response> {
 
     /**
      * Once the unwritten changes reach this size, they are written without waiting for the timer. Each write thus stays
@@ -115,7 +115,7 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
     }
 
     @Override
-    public synchronized Answer apply(Context at, Request command) {
+    public synchronized Response apply(Context at, Request command) {
         checkHealthy();
         isInSlot = true;
         peakBytes = Math.max(peakBytes, generation.versions.bytes());
@@ -134,13 +134,13 @@ final class DiskRange implements ManagedStateMachine<Request, Answer> {
     }
 
     @Override
-    public synchronized Answer query(Request query) {
+    public synchronized Response query(Request query) {
         checkHealthy();
-        Answer answer = machine.query(query);
+        Response response = machine.query(query);
         if (!query.hasDescribe()) {
             afterUse();
         }
-        return answer;
+        return response;
     }
 
     /**

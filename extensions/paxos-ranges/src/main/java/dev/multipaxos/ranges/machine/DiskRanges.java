@@ -8,8 +8,8 @@ import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.StoreReporter;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.StoreOwner;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The replicas that one host keeps in a {@link RangeStore}. They share the store and a cache budget. Thread-safe. */
-public final class DiskRanges implements StoreFactory<ManagedStateMachine<Request, Answer>>, AutoCloseable {
+public final class DiskRanges implements StoreFactory<ManagedStateMachine<Request, Response>>, AutoCloseable {
 
     /** The interval at which {@link #tick} must be called. */
     public static final Duration TICK = Duration.ofSeconds(1);
@@ -114,7 +114,7 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     @Override
-    public ManagedStateMachine<Request, Answer> make(String group, int number) {
+    public ManagedStateMachine<Request, Response> make(String group, int number) {
         return new DiskRange(this, requireNonNull(store), number, new RangeMachine(group, hosts.apply(group)));
     }
 

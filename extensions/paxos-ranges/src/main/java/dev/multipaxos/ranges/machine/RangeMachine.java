@@ -2,9 +2,9 @@ package dev.multipaxos.ranges.machine;
 
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /** The state machine of one range. An invalid request causes no exception, but gets a response that rejects it. */
-public final class RangeMachine implements StateMachine<Request, Answer> {
+public final class RangeMachine implements StateMachine<Request, Response> {
 
     /** The total size of the overwritten versions that a range keeps, unless a backup needs more of them. */
     public static final long OVERWRITTEN_BYTES_MAX = Versions.HIDDEN_BYTES_MAX;
@@ -59,22 +59,22 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     }
 
     @Override
-    public Answer apply(Context at, Request command) {
+    public Response apply(Context at, Request command) {
         long logTime = micros(at.logTime());
-        Answer answer;
+        Response response;
         if (command.hasBatch()) {
-            Answer.Builder all = Messages.answer(Status.OK);
+            Response.Builder all = Messages.response(Status.OK);
             command.getBatch().getRequestsList().forEach(one -> all.addBatch(applyOne(logTime, one)));
-            answer = all.build();
+            response = all.build();
         } else {
-            answer = applyOne(logTime, command);
+            response = applyOne(logTime, command);
         }
         state.collect();
         reportSize();
-        return answer;
+        return response;
     }
 
-    private Answer applyOne(long logTime, Request command) {
+    private Response applyOne(long logTime, Request command) {
         if (command.getFormat() >= Messages.FORMAT_2) {
             state.format = Messages.FORMAT_2;
         }
@@ -90,8 +90,8 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
      * Adds the range's clock and message format to a response. Format 1 is left out, because replicas compare their
      * responses, and the bytes must equal those from a replica that runs an earlier library version.
      */
-    private Answer complete(Answer.Builder answer) {
-        return answer.setClock(state.clock)
+    private Response complete(Response.Builder response) {
+        return response.setClock(state.clock)
                 .setFormat(state.format == Messages.FORMAT ? 0 : state.format)
                 .build();
     }
@@ -107,13 +107,13 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
         return micros >= 0 && micros < TIMESTAMP_MAX;
     }
 
-    private Answer.Builder execute(long logTime, Request command) {
+    private Response.Builder execute(long logTime, Request command) {
         return switch (command.getKindCase()) {
             case COMMIT, PREPARE, DECIDE, ASK, HEAR -> executeTimed(logTime, command);
             case CLAIM -> claim(command.getClaim());
             case RELEASE -> {
                 state.claims.release(command.getRelease());
-                yield Messages.answer(Status.OK);
+                yield Messages.response(Status.OK);
             }
             case FINISH -> Commits.finish(state, command.getFinish());
             case FORGET -> Commits.forget(state, command.getForget());
@@ -127,21 +127,21 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
         };
     }
 
-    private Answer.Builder claim(Claim claim) {
+    private Response.Builder claim(Claim claim) {
         Claim.Builder stored = claim.toBuilder();
         if (claim.hasPin() && claim.getPin().getTimestamp() == 0) {
             stored.getPinBuilder().setTimestamp(state.clock);
         }
-        return state.claims.put(stored.build()) ? turn(claim.getId()) : Messages.answer(Status.HELD);
+        return state.claims.put(stored.build()) ? turn(claim.getId()) : Messages.response(Status.HELD);
     }
 
-    private Answer.Builder turn(long claim) {
-        return Messages.answer(Status.OK).setAhead(state.claims.ahead(claim));
+    private Response.Builder turn(long claim) {
+        return Messages.response(Status.OK).setAhead(state.claims.ahead(claim));
     }
 
-    private Answer.Builder executeTimed(long logTime, Request command) {
+    private Response.Builder executeTimed(long logTime, Request command) {
         if (command.getTime() > logTime + AHEAD_MICROS_MAX) {
-            return Messages.answer(Status.AHEAD).setTimestamp(logTime);
+            return Messages.response(Status.AHEAD).setTimestamp(logTime);
         }
         state.advanceClock(Math.max(command.getTime(), command.getSeen()));
         if (command.getTime() == 0) {
@@ -160,33 +160,33 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
                 traffic.count(command.getDecide().getPart());
                 yield Commits.decide(state, command.getDecide());
             }
-            case ASK -> Commits.ask(state, command.getAsk());
-            default -> Messages.answer(Status.OK);
+            case ASK -> Commits.outcome(state, command.getAsk());
+            default -> Messages.response(Status.OK);
         };
     }
 
     @Override
-    public Answer query(Request query) {
+    public Response query(Request query) {
         if (!query.hasBatch()) {
             return queryOne(query);
         }
-        Answer.Builder all = Messages.answer(Status.OK);
+        Response.Builder all = Messages.response(Status.OK);
         for (int i = 0, bytes = 0; i < query.getBatch().getRequestsCount() && bytes < Reads.PAGE_BYTES; i++) {
-            Answer answer = queryOne(query.getBatch().getRequests(i));
-            all.addBatch(answer);
-            bytes += answer.getSerializedSize();
+            Response response = queryOne(query.getBatch().getRequests(i));
+            all.addBatch(response);
+            bytes += response.getSerializedSize();
         }
         return all.build();
     }
 
-    private Answer queryOne(Request query) {
-        Answer.Builder answer = switch (query.getKindCase()) {
+    private Response queryOne(Request query) {
+        Response.Builder response = switch (query.getKindCase()) {
             case READ -> {
                 traffic.count(query.getRead().getKeys().getStart());
                 yield Reads.read(state, query.getRead());
             }
             case CHECK -> Commits.check(state, query.getCheck());
-            case ASK -> Commits.ask(state, query.getAsk());
+            case ASK -> Commits.outcome(state, query.getAsk());
             case CHANGES -> Reads.changes(state, query.getChanges());
             case EXPORT -> {
                 exports++;
@@ -196,14 +196,14 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
             case TURN -> turn(query.getTurn());
             default -> Messages.invalid(query.getKindCase() + " is no query of a range");
         };
-        return complete(answer);
+        return complete(response);
     }
 
-    private Answer.Builder describe(Request query) {
+    private Response.Builder describe(Request query) {
         Summary.Builder summary =
                 Summaries.of(state, traffic, query).setPinBytes(host.pinBytes()).setExports(exports);
         host.status().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
-        return Messages.answer(Status.OK).setSummary(summary);
+        return Messages.response(Status.OK).setSummary(summary);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.multipaxos.ranges.machine;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -25,7 +25,7 @@ final class Reads {
 
     private Reads() {}
 
-    static Answer.Builder read(RangeState state, Read read) {
+    static Response.Builder read(RangeState state, Read read) {
         Span keys = Span.of(read.getKeys());
         if (!state.span.contains(keys) && !wasHereAt(state, keys, read)) {
             return moved(state, keys);
@@ -36,16 +36,16 @@ final class Reads {
         if (at > state.clock) {
             // The client must retry, because a commit may still get a timestamp at or below the read's timestamp (rule
             // R8 in docs/internals/ranges.md).
-            return Messages.answer(Status.BEHIND);
+            return Messages.response(Status.BEHIND);
         }
         Held writer = state.preparedTransactions.writer(keys);
         if (writer != null && (writer.getTimestamp() <= at || state.safeTimestamp(keys) < state.horizon())) {
-            return Messages.answer(Status.HELD).setHolder(writer.getHolder());
+            return Messages.response(Status.HELD).setHolder(writer.getHolder());
         }
         if (at < state.horizon()) {
-            return Messages.answer(Status.FORGOTTEN);
+            return Messages.response(Status.FORGOTTEN);
         }
-        Answer.Builder page = page(state.versions, keys, at, read.getLimit());
+        Response.Builder page = page(state.versions, keys, at, read.getLimit());
         return writer == null ? page : page.setHolder(writer.getHolder());
     }
 
@@ -53,15 +53,15 @@ final class Reads {
      * Rejects a read of keys that this range does not own. If this range has sealed the keys or is receiving them, the
      * response names the transfer, so that the client can wait at the receiving range.
      */
-    private static Answer.Builder moved(RangeState state, Span keys) {
-        Answer.Builder answer = Messages.answer(Status.MOVED);
+    private static Response.Builder moved(RangeState state, Span keys) {
+        Response.Builder response = Messages.response(Status.MOVED);
         Transfer sealed = state.sealedAt.isPresent() ? state.giving : null;
         Transfer transfer = state.taking != null ? state.taking.getTransfer() : sealed;
         return transfer != null
                         && state.format >= Messages.FORMAT_2
                         && Span.of(transfer.getKeys()).overlaps(keys)
-                ? answer.addTransfers(transfer)
-                : answer;
+                ? response.addTransfers(transfer)
+                : response;
     }
 
     /**
@@ -77,8 +77,8 @@ final class Reads {
                 && read.getAt() <= state.sealedAt.getAsLong();
     }
 
-    private static Answer.Builder page(Versions versions, Span keys, long at, int limit) {
-        Answer.Builder page = Messages.answer(Status.OK).setTimestamp(at);
+    private static Response.Builder page(Versions versions, Span keys, long at, int limit) {
+        Response.Builder page = Messages.response(Status.OK).setTimestamp(at);
         int examined = 0;
         long bytes = 0;
         for (Iterator<Chain> chains = versions.keysIn(keys); chains.hasNext(); ) {
@@ -103,19 +103,19 @@ final class Reads {
      * writing counts as changed, because the write may already have been acknowledged (rule R7 in {@code
      * docs/internals/ranges.md}).
      */
-    static Answer.Builder changes(RangeState state, Relied cached) {
+    static Response.Builder changes(RangeState state, Relied cached) {
         Span keys = Span.of(cached.getKeys());
         if (!state.span.contains(keys)) {
-            return Messages.answer(Status.MOVED);
+            return Messages.response(Status.MOVED);
         }
         List<ByteString> changed = Stream.concat(
                         state.recent.above(cached.getSince(), keys).map(VersionId::key),
                         state.preparedTransactions.writesIn(keys).keySet().stream())
                 .distinct()
                 .toList();
-        boolean canTell = state.recent.reachesBackTo(cached.getSince())
+        boolean isComplete = state.recent.reachesBackTo(cached.getSince())
                 && changed.stream().mapToLong(ByteString::size).sum() <= PAGE_BYTES;
-        return (canTell ? Messages.answer(Status.OK).addAllKeys(changed) : Messages.answer(Status.FORGOTTEN))
+        return (isComplete ? Messages.response(Status.OK).addAllKeys(changed) : Messages.response(Status.FORGOTTEN))
                 .setTimestamp(state.safeTimestamp(keys));
     }
 }

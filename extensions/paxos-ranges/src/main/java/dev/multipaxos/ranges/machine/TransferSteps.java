@@ -2,10 +2,10 @@ package dev.multipaxos.ranges.machine;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -34,34 +34,34 @@ final class TransferSteps {
 
     // ---- source range
 
-    static Answer.Builder offer(RangeState state, Transfer transfer) {
+    static Response.Builder offer(RangeState state, Transfer transfer) {
         if (transfer.getId() <= state.lastTransfer) {
-            return Messages.answer(Status.DONE);
+            return Messages.response(Status.DONE);
         }
         Span keys = Span.of(transfer.getKeys());
         if (!state.isTransferring() && state.span.contains(keys) && keys.end().equals(state.span.end())) {
             state.giving = transfer;
         }
-        return gives(state, transfer.getId()) ? Messages.answer(Status.OK) : unknown(state, transfer.getId());
+        return gives(state, transfer.getId()) ? Messages.response(Status.OK) : unknown(state, transfer.getId());
     }
 
     /**
      * Returns one chunk of versions. Versions are copied in rounds. Each chunk carries a timestamp. When a round ends,
      * the receiver has every version up to the timestamp of that round's first chunk.
      */
-    static Answer.Builder export(RangeState state, Export export) {
+    static Response.Builder export(RangeState state, Export export) {
         if (!gives(state, export.getTransfer())) {
             return unknown(state, export.getTransfer());
         }
         Span keys = given(state);
-        Answer.Builder piece = Messages.answer(Status.OK)
+        Response.Builder piece = Messages.response(Status.OK)
                 .setTimestamp(state.safeTimestamp(keys))
                 .setCompleteFrom(state.versions.completeFrom())
                 .addAllPins(state.claims.pins());
         if (state.sealedAt.isPresent()) {
             Held held = state.preparedTransactions.anyHolder(keys);
             if (held != null) {
-                return Messages.answer(Status.HELD).setHolder(held.getHolder());
+                return Messages.response(Status.HELD).setHolder(held.getHolder());
             }
             piece.setDrained(true);
         }
@@ -100,7 +100,7 @@ final class TransferSteps {
                 .iterator();
     }
 
-    static Answer.Builder seal(RangeState state, long transfer) {
+    static Response.Builder seal(RangeState state, long transfer) {
         if (!gives(state, transfer)) {
             return unknown(state, transfer);
         }
@@ -108,10 +108,10 @@ final class TransferSteps {
             state.sealedAt = OptionalLong.of(state.clock);
             state.span = state.span.below(given(state).start());
         }
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
-    static Answer.Builder drop(RangeState state, long transfer) {
+    static Response.Builder drop(RangeState state, long transfer) {
         if (!gives(state, transfer) || state.sealedAt.isEmpty()) {
             return unknown(state, transfer);
         }
@@ -121,13 +121,13 @@ final class TransferSteps {
         if (!rest.isEmpty()) {
             state.sealedAt = OptionalLong.of(0); // Views must no longer read the partly deleted keys.
             state.droppedBelow = rest.start();
-            return Messages.answer(Status.UNDECIDED);
+            return Messages.response(Status.UNDECIDED);
         }
         state.droppedBelow = null;
         state.giving = null;
         state.sealedAt = OptionalLong.empty();
         state.lastTransfer = transfer;
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     private static boolean gives(RangeState state, long transfer) {
@@ -140,7 +140,7 @@ final class TransferSteps {
 
     // ---- receiving range
 
-    static Answer.Builder expect(RangeState state, Arrival arrival) {
+    static Response.Builder expect(RangeState state, Arrival arrival) {
         Transfer transfer = arrival.getTransfer();
         Span keys = Span.of(transfer.getKeys());
         boolean fits = !keys.isEmpty() && (state.span.isEmpty() || keys.start().equals(state.span.end()));
@@ -155,10 +155,10 @@ final class TransferSteps {
         if (taking == null || taking.getTransfer().getId() != transfer.getId()) {
             return unknown(state, transfer.getId());
         }
-        return Messages.answer(Status.OK).setToken(taking.getToken()).setTimestamp(taking.getCopied());
+        return Messages.response(Status.OK).setToken(taking.getToken()).setTimestamp(taking.getCopied());
     }
 
-    static Answer.Builder receive(RangeState state, Arrival piece) {
+    static Response.Builder receive(RangeState state, Arrival piece) {
         Arrival taking = taking(state, piece);
         if (taking == null) {
             return unknown(state, piece.getTransfer().getId());
@@ -175,7 +175,7 @@ final class TransferSteps {
         state.taking = taking.toBuilder()
                 .setCopied(Math.max(taking.getCopied(), piece.getCopied()))
                 .build();
-        return Messages.answer(Status.OK);
+        return Messages.response(Status.OK);
     }
 
     /**
@@ -183,9 +183,9 @@ final class TransferSteps {
      *
      * @param giversClock the source range's clock when the last chunk was read
      */
-    static Answer.Builder open(RangeState state, Arrival last, long giversClock) {
-        Answer.Builder answer = receive(state, last);
-        if (answer.getStatus() == Status.OK) {
+    static Response.Builder open(RangeState state, Arrival last, long giversClock) {
+        Response.Builder response = receive(state, last);
+        if (response.getStatus() == Status.OK) {
             Transfer transfer = requireNonNull(state.taking).getTransfer();
             Span keys = Span.of(transfer.getKeys());
             state.advanceClock(giversClock); // New versions must be newer than any read that the source has served.
@@ -195,7 +195,7 @@ final class TransferSteps {
             state.taking = null;
             state.lastTransfer = transfer.getId();
         }
-        return answer;
+        return response;
     }
 
     /**
@@ -213,9 +213,9 @@ final class TransferSteps {
                 : null;
     }
 
-    private static Answer.Builder unknown(RangeState state, long transfer) {
+    private static Response.Builder unknown(RangeState state, long transfer) {
         return transfer <= state.lastTransfer
-                ? Messages.answer(Status.DONE)
+                ? Messages.response(Status.DONE)
                 : Messages.invalid("transfer " + transfer + " is not at this step in the range of " + state.span);
     }
 }

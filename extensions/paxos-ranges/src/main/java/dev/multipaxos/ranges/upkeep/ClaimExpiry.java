@@ -2,9 +2,9 @@ package dev.multipaxos.ranges.upkeep;
 
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class ClaimExpiry {
     CompletableFuture<?> check(List<Claim> claims) {
         long now = caller.groups().nanoTime();
         Map<Long, Seen> present = new HashMap<>();
-        List<CompletableFuture<Answer>> releases = new ArrayList<>();
+        List<CompletableFuture<Response>> releases = new ArrayList<>();
         for (Claim claim : claims) {
             Seen seen = known.get(claim.getId());
             if (seen == null || seen.renewal() != claim.getRenewal()) {

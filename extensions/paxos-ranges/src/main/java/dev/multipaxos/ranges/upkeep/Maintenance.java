@@ -71,9 +71,9 @@ public final class Maintenance {
      * removed, it is not recreated, because the new, empty group would claim keys that other ranges own.
      */
     private CompletableFuture<Void> bootstrap() {
-        Request question = Request.newBuilder().setKnows(GroupNames.FIRST).build();
+        Request request = Request.newBuilder().setKnows(GroupNames.FIRST).build();
         return caller.groups()
-                .read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question)
+                .read(GroupNames.DIRECTORY, Groups.Reach.LEADER, request)
                 .thenAccept(there -> {})
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.NotHere
                         ? createInitialGroups()
@@ -100,10 +100,10 @@ public final class Maintenance {
      * stuck transfer does not block the others.
      */
     private CompletableFuture<Void> transfer(Set<Integer> led) {
-        Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
-        return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
+        Request.Builder request = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
+        return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, request).thenCompose(response -> {
             long last = lastTransfer;
-            Optional<Transfer> next = answer.getTransfersList().stream()
+            Optional<Transfer> next = response.getTransfersList().stream()
                     .filter(transfer -> led.contains(transfer.getFrom()))
                     .min(Comparator.comparing(transfer -> transfer.getId() <= last));
             next.ifPresent(transfer -> lastTransfer = transfer.getId());

@@ -4,12 +4,12 @@ import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.client.TransactionResolver;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -72,7 +72,7 @@ final class RangeMaintainer {
             }
             isSettled = false;
             chosenUpTo = led.chosenUpTo();
-            return describe().thenCompose(answer -> answer.hasSummary() ? check(answer) : Futures.done());
+            return describe().thenCompose(response -> response.hasSummary() ? check(response) : Futures.done());
         });
     }
 
@@ -80,14 +80,14 @@ final class RangeMaintainer {
      * Reads the range's summary. The read is linearizable, because a stale summary might omit recent pending work. If
      * the range then went idle, it would not be checked again, and that work would stay undone.
      */
-    private CompletableFuture<Answer> describe() {
+    private CompletableFuture<Response> describe() {
         return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
     }
 
-    private CompletableFuture<Void> check(Answer answer) {
-        Summary summary = answer.getSummary();
+    private CompletableFuture<Void> check(Response response) {
+        Summary summary = response.getSummary();
         Set<Long> before = openBefore;
-        cleanupTask.run(() -> sweep(summary, before));
+        cleanupTask.run(() -> resolveStale(summary, before));
         openBefore = Stream.concat(
                         summary.getHoldersList().stream().map(Holder::getTransaction),
                         summary.getDecisionsList().stream().map(Decision::getTransaction))
@@ -97,7 +97,7 @@ final class RangeMaintainer {
         }
         return claimExpiry
                 .check(summary.getClaimsList())
-                .thenCompose(released -> age(summary, answer.getClock()))
+                .thenCompose(released -> age(summary, response.getClock()))
                 .thenCompose(aged -> splitMergePolicy.limitGrowth(summary))
                 .thenCompose(limited -> splitMergePolicy.evaluate(summary))
                 .thenRun(() -> isSettled =
@@ -107,7 +107,7 @@ final class RangeMaintainer {
     /**
      * Finishes the transactions that were already pending at the previous check. Their clients have probably failed.
      */
-    private CompletableFuture<Void> sweep(Summary summary, Set<Long> before) {
+    private CompletableFuture<Void> resolveStale(Summary summary, Set<Long> before) {
         return CompletableFuture.allOf(Stream.concat(
                         summary.getHoldersList().stream()
                                 .filter(holder -> before.contains(holder.getTransaction()))

@@ -7,13 +7,13 @@ import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.MiddleSearch;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -54,7 +54,7 @@ final class SplitMergePolicy {
 
     private @Nullable Count lastSample;
     private long slowdownDueNanos;
-    private long calmNanos; // when the rate was last below the split threshold
+    private long belowThresholdNanos; // when the rate was last below the split threshold
     private long walkNanos; // when the next search for a split point is due, unless the range's span changes
     private Keys walked = Keys.getDefaultInstance();
 
@@ -105,12 +105,12 @@ final class SplitMergePolicy {
         double rate = now.rateSince(lastSample);
         lastSample = now;
         if (Double.isInfinite(rate) || rate < policy.splitCallsPerSecond() || summary.getTransferring()) {
-            calmNanos = now.nanos();
+            belowThresholdNanos = now.nanos();
         }
         if (summary.getTransferring()) {
             return Futures.done();
-        } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
-            calmNanos = now.nanos();
+        } else if (now.nanos() - belowThresholdNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
+            belowThresholdNanos = now.nanos();
             return split(Measure.CALLS, Math.round(rate) + " requests per second");
         } else if (unpinnedBytes(summary) > policy.splitBytes()
                 && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
@@ -154,7 +154,7 @@ final class SplitMergePolicy {
                         range,
                         Groups.Reach.LEADER,
                         Request.newBuilder().setDescribe(measure).setSearch(search))
-                .thenApply(Answer::getSummary)
+                .thenApply(Response::getSummary)
                 .thenCompose(summary ->
                         summary.hasSearch() ? findMiddle(measure, summary.getSearch()) : completedFuture(summary));
     }
@@ -195,7 +195,7 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Summary> describe(int which) {
-        return caller.describe(which, Groups.Reach.LEADER, Measure.NOTHING).thenApply(Answer::getSummary);
+        return caller.describe(which, Groups.Reach.LEADER, Measure.NOTHING).thenApply(Response::getSummary);
     }
 
     private Border border(ByteString key) {
@@ -203,8 +203,8 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Void> begin(Request.Builder command, String what) {
-        return caller.propose(GroupNames.DIRECTORY, command).thenAccept(answer -> {
-            if (answer.getStatus() == Status.OK) {
+        return caller.propose(GroupNames.DIRECTORY, command).thenAccept(response -> {
+            if (response.getStatus() == Status.OK) {
                 LOG.info("range {} {}", range, what);
             }
         });

@@ -8,12 +8,12 @@ import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.client.RetryBackoff;
 import dev.multipaxos.ranges.client.TransactionResolver;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
 import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -72,9 +72,9 @@ final class TransferDriver {
 
     // The state of the current round.
     private long bytes;
-    private @Nullable Answer firstPiece;
+    private @Nullable Response firstPiece;
     private long roundNanos;
-    private final Queue<CompletableFuture<Answer>> inFlight = new ArrayDeque<>();
+    private final Queue<CompletableFuture<Response>> inFlight = new ArrayDeque<>();
 
     /** The backoff that is used while prepared transactions still lock some of the sealed keys. */
     private @Nullable RetryBackoff draining;
@@ -93,7 +93,7 @@ final class TransferDriver {
                         .exceptionallyCompose(this::cancelIfRefused)
                         .thenCompose(created ->
                                 step(GroupNames.DIRECTORY, Request.newBuilder().setBegin(transfer.getId())))
-                        .thenCompose(begun -> unlessDone(begun, this::resume));
+                        .thenCompose(response -> unlessDone(response, this::resume));
     }
 
     /**
@@ -112,12 +112,12 @@ final class TransferDriver {
     /** Waits while another host is copying the keys. Two drivers would be safe, but would copy everything twice. */
     private CompletableFuture<Void> awaitOtherDriver(long exports) {
         return caller.describe(transfer.getFrom(), Groups.Reach.LEADER, Measure.NOTHING)
-                .thenCompose(answer -> answer.getSummary().getExports() == exports
+                .thenCompose(response -> response.getSummary().getExports() == exports
                         ? Futures.done()
                         : caller.groups()
                                 .sleep(OTHER_DRIVER_NANOS)
                                 .thenCompose(slept ->
-                                        awaitOtherDriver(answer.getSummary().getExports())));
+                                        awaitOtherDriver(response.getSummary().getExports())));
     }
 
     private CompletableFuture<Void> resume() {
@@ -138,7 +138,7 @@ final class TransferDriver {
     /** Deletes the keys from the source range. Each command deletes some of them. */
     private CompletableFuture<Void> drop(long pauseNanos) {
         return step(transfer.getFrom(), Request.newBuilder().setDrop(transfer.getId()))
-                .thenCompose(answer -> answer.getStatus() == Status.UNDECIDED
+                .thenCompose(response -> response.getStatus() == Status.UNDECIDED
                         ? pause(pauseNanos).thenCompose(slept -> drop(0))
                         : Futures.done());
     }
@@ -173,7 +173,7 @@ final class TransferDriver {
                         transfer.getFrom(),
                         Groups.Reach.LINEARIZABLE,
                         Request.newBuilder().setExport(export))
-                .thenApply(this::answered)
+                .thenApply(this::requireNotMoved)
                 .thenCompose(piece -> unlessDone(
                         piece,
                         () -> piece.getStatus() == Status.HELD ? drain(piece.getHolder()) : send(export, piece)));
@@ -183,8 +183,8 @@ final class TransferDriver {
      * Sends a chunk to the receiver. The chunks of a round are read one after another while writes continue. The round
      * is therefore only guaranteed to contain the versions that existed when its first chunk was read.
      */
-    private CompletableFuture<Void> send(Export.Builder export, Answer piece) {
-        Answer first = firstPiece == null ? piece : firstPiece;
+    private CompletableFuture<Void> send(Export.Builder export, Response piece) {
+        Response first = firstPiece == null ? piece : firstPiece;
         firstPiece = first;
         bytes += piece.getSerializedSize();
         Arrival.Builder arrival =
@@ -207,7 +207,7 @@ final class TransferDriver {
     }
 
     /** Sends the last chunk of a round. The receiver must have acknowledged all earlier chunks. */
-    private CompletableFuture<Void> endRound(Answer first, Answer piece, Arrival.Builder arrival) {
+    private CompletableFuture<Void> endRound(Response first, Response piece, Arrival.Builder arrival) {
         if (first.getDrained()) {
             return step(
                             transfer.getTo(),
@@ -226,7 +226,7 @@ final class TransferDriver {
 
     private CompletableFuture<Void> seal() {
         return step(transfer.getFrom(), Request.newBuilder().setSeal(transfer.getId()))
-                .thenCompose(answer -> unlessDone(answer, this::round));
+                .thenCompose(response -> unlessDone(response, this::round));
     }
 
     private CompletableFuture<Void> drain(Holder holder) {
@@ -235,7 +235,7 @@ final class TransferDriver {
         return new TransactionResolver(caller)
                 .onBlocked(transfer.getFrom(), holder, retryBackoff)
                 .thenCompose(
-                        asked -> retryBackoff.pause(() -> TransactionResolver.describe(transfer.getFrom(), holder)))
+                        ignored -> retryBackoff.pause(() -> TransactionResolver.describe(transfer.getFrom(), holder)))
                 .thenCompose(paused -> round());
     }
 
@@ -243,19 +243,19 @@ final class TransferDriver {
         return Arrival.newBuilder().setTransfer(transfer).setToken(token);
     }
 
-    private CompletableFuture<Answer> step(int group, Request.Builder command) {
-        return caller.propose(group, command).thenApply(this::answered);
+    private CompletableFuture<Response> step(int group, Request.Builder command) {
+        return caller.propose(group, command).thenApply(this::requireNotMoved);
     }
 
-    private Answer answered(Answer answer) {
-        if (answer.getStatus() == Status.MOVED) {
+    private Response requireNotMoved(Response response) {
+        if (response.getStatus() == Status.MOVED) {
             throw new PaxosException.Unavailable("range " + transfer.getFrom() + " or " + transfer.getTo()
                     + " has no group; transfer " + transfer.getId() + " may already have ended");
         }
-        return answer;
+        return response;
     }
 
-    private static CompletableFuture<Void> unlessDone(Answer answer, Supplier<CompletableFuture<Void>> next) {
-        return answer.getStatus() == Status.DONE ? Futures.done() : next.get();
+    private static CompletableFuture<Void> unlessDone(Response response, Supplier<CompletableFuture<Void>> next) {
+        return response.getStatus() == Status.DONE ? Futures.done() : next.get();
     }
 }

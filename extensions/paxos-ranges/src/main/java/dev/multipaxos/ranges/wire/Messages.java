@@ -8,8 +8,8 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import java.io.IOException;
 import java.util.List;
@@ -24,8 +24,8 @@ public final class Messages {
     public static final Codec<Request> REQUESTS =
             codec(Request.parser(), "request", request -> request.getKindCase() != Request.KindCase.KIND_NOT_SET);
 
-    public static final Codec<Answer> ANSWERS =
-            codec(Answer.parser(), "answer", answer -> answer.getStatus() != Status.UNRECOGNIZED);
+    public static final Codec<Response> RESPONSES =
+            codec(Response.parser(), "answer", response -> response.getStatus() != Status.UNRECOGNIZED);
 
     /** The format of the directory, and of a range until a command upgrades it. */
     public static final int FORMAT = 1;
@@ -70,12 +70,12 @@ public final class Messages {
         };
     }
 
-    public static Answer.Builder answer(Status status) {
-        return Answer.newBuilder().setStatus(status);
+    public static Response.Builder response(Status status) {
+        return Response.newBuilder().setStatus(status);
     }
 
-    public static Answer.Builder invalid(String why) {
-        return answer(Status.INVALID).setText(why);
+    public static Response.Builder invalid(String why) {
+        return response(Status.INVALID).setText(why);
     }
 
     /**

@@ -4,8 +4,8 @@ import static dev.multipaxos.ranges.client.SimulatedRanges.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.GroupNames;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ class MovingKeysTest {
         List<Request> commands = new ArrayList<>();
         RangeClient client = ranges.client(ranges.new Link() {
             @Override
-            public CompletableFuture<Answer> propose(int group, Request command) {
+            public CompletableFuture<Response> propose(int group, Request command) {
                 commands.add(command);
                 return super.propose(group, command);
             }

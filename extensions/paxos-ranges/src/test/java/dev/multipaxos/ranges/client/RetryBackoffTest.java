@@ -2,8 +2,8 @@ package dev.multipaxos.ranges.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.time.Duration;
 import java.util.LongSummaryStatistics;
 import java.util.Random;
@@ -86,12 +86,12 @@ class RetryBackoffTest implements Groups {
     }
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         throw new UnsupportedOperationException();
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Reach reach, Request query) {
         throw new UnsupportedOperationException();
     }
 }

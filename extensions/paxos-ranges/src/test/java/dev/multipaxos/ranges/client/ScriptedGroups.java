@@ -1,7 +1,7 @@
 package dev.multipaxos.ranges.client;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -13,19 +13,19 @@ public final class ScriptedGroups implements Groups {
 
     public long nanos;
 
-    private final Function<Request, CompletableFuture<Answer.Builder>> script;
+    private final Function<Request, CompletableFuture<Response.Builder>> script;
 
-    public ScriptedGroups(Function<Request, CompletableFuture<Answer.Builder>> script) {
+    public ScriptedGroups(Function<Request, CompletableFuture<Response.Builder>> script) {
         this.script = script;
     }
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
-        return script.apply(command).thenApply(Answer.Builder::build);
+    public CompletableFuture<Response> propose(int group, Request command) {
+        return script.apply(command).thenApply(Response.Builder::build);
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Reach reach, Request query) {
         return propose(group, query);
     }
 

@@ -7,9 +7,9 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.upkeep.Policy;
@@ -43,7 +43,7 @@ final class SimulatedRanges implements Hosting {
 
     private final Queue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::order));
-    private final Map<Integer, StateMachine<Request, Answer>> machines = new TreeMap<>();
+    private final Map<Integer, StateMachine<Request, Response>> machines = new TreeMap<>();
     private final Map<Integer, Duration> ahead = new HashMap<>();
     private final SplittableRandom random = new SplittableRandom(1);
     private final long oneWayNanos;
@@ -139,7 +139,7 @@ final class SimulatedRanges implements Hosting {
         boolean isDead;
 
         @Override
-        public CompletableFuture<Answer> propose(int group, Request command) {
+        public CompletableFuture<Response> propose(int group, Request command) {
             return call(group, machine -> {
                 Instant logTime = START.plusNanos(nanos).plus(ahead.getOrDefault(group, Duration.ZERO));
                 return machine.apply(new At(order, logTime), command);
@@ -147,11 +147,12 @@ final class SimulatedRanges implements Hosting {
         }
 
         @Override
-        public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+        public CompletableFuture<Response> read(int group, Reach reach, Request query) {
             return call(group, machine -> machine.query(query));
         }
 
-        private CompletableFuture<Answer> call(int group, Function<StateMachine<Request, Answer>, Answer> request) {
+        private CompletableFuture<Response> call(
+                int group, Function<StateMachine<Request, Response>, Response> request) {
             if (isDead) {
                 return new CompletableFuture<>();
             }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,8 +65,8 @@ class SlowTransactionTest {
         rival.attempt().put(bytes("z"), bytes("rival"), null);
         RangeClient client = ranges.client(ranges.new Link() {
             @Override
-            public CompletableFuture<Answer> propose(int group, Request command) {
-                CompletableFuture<Answer> answer = super.propose(group, command);
+            public CompletableFuture<Response> propose(int group, Request command) {
+                CompletableFuture<Response> answer = super.propose(group, command);
                 return group == 3 && command.hasFinish() && rival.timestamp() == 0
                         ? answer.thenCompose(aborted -> rival.commit().thenApply(committed -> aborted))
                         : answer;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
@@ -32,8 +32,8 @@ class TimeTest {
      * Simulates a single range. Every read finds a write that is still in commit wait: the writer is waiting until the
      * commit timestamp is certainly in the past.
      */
-    private CompletableFuture<Answer.Builder> answer(Request question) {
-        Answer.Builder answer = Answer.newBuilder();
+    private CompletableFuture<Response.Builder> answer(Request question) {
+        Response.Builder answer = Response.newBuilder();
         return switch (question.getKindCase()) {
             case LOOKUP ->
                 completedFuture(answer.addRoutes(
@@ -44,10 +44,10 @@ class TimeTest {
     }
 
     /** Advances the simulated time by one round trip, and responds with the new time. */
-    private CompletableFuture<Answer.Builder> timeResponse() {
+    private CompletableFuture<Response.Builder> timeResponse() {
         groups.nanos += (tripsMillis.size() > 1 ? tripsMillis.remove() : tripsMillis.element()) * 1_000_000;
         long micros = groups.nanos / 1_000;
-        return completedFuture(Answer.newBuilder()
+        return completedFuture(Response.newBuilder()
                 .setNow(Interval.newBuilder()
                         .setEarliest(micros - 1_000)
                         .setLatest(micros + 1_000)

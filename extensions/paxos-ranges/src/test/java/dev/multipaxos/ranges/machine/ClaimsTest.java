@@ -5,7 +5,6 @@ import static dev.multipaxos.ranges.machine.LocalRange.keys;
 import static dev.multipaxos.ranges.machine.LocalRange.writing;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
@@ -14,6 +13,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Reservation;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
@@ -29,7 +29,7 @@ class ClaimsTest {
 
     private final LocalRange range = new LocalRange(GroupNames.FIRST);
 
-    private Answer claim(Claim.Builder claim) {
+    private Response claim(Claim.Builder claim) {
         return range.apply(Request.newBuilder().setFormat(Messages.FORMAT_2).setClaim(claim));
     }
 

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
@@ -24,6 +23,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Pin;
 import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -150,10 +150,10 @@ class FormatsTest {
         }
     }
 
-    private static void run(StateMachine<Request, Answer> machine, List<Request.Builder> commands, List<String> lines)
+    private static void run(StateMachine<Request, Response> machine, List<Request.Builder> commands, List<String> lines)
             throws IOException {
         for (Request.Builder command : commands) {
-            Answer answer = machine.apply(new LocalRange(1), command.build());
+            Response answer = machine.apply(new LocalRange(1), command.build());
             lines.add(command.getKindCase() + " " + hex(command.build().toByteArray()) + " -> "
                     + hex(answer.toBuilder().clearText().build().toByteArray()) + ".");
         }

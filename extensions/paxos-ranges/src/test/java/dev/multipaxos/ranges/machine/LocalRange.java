@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -51,17 +51,17 @@ final class LocalRange implements StateMachine.Context {
         return Part.newBuilder().addWrites(value == null ? write : write.setValue(bytes(value)));
     }
 
-    Answer apply(Request.Builder command) {
+    Response apply(Request.Builder command) {
         slot++;
         return machine.apply(this, command.build());
     }
 
-    Answer query(Request.Builder query) {
+    Response query(Request.Builder query) {
         return machine.query(query.build());
     }
 
     long put(String key, @Nullable String value) {
-        Answer answer = apply(Request.newBuilder().setCommit(writing(key, value)));
+        Response answer = apply(Request.newBuilder().setCommit(writing(key, value)));
         assertThat(answer.getStatus()).isEqualTo(Status.OK);
         return answer.getTimestamp();
     }
@@ -73,14 +73,14 @@ final class LocalRange implements StateMachine.Context {
     }
 
     /** Reads a key at a timestamp. Timestamp 0 reads the newest version. */
-    Answer read(String key, long at) {
+    Response read(String key, long at) {
         return query(Request.newBuilder()
                 .setRead(Read.newBuilder().setKeys(Span.of(bytes(key)).toKeys()).setAt(at)));
     }
 
     @Nullable
     String value(String key, long at) {
-        Answer answer = read(key, at);
+        Response answer = read(key, at);
         assertThat(answer.getStatus()).isEqualTo(Status.OK);
         return answer.getVersionsCount() == 0
                 ? null

@@ -8,9 +8,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
@@ -55,11 +55,11 @@ class RandomRequestsTest {
         }
     }
 
-    private static void compare(long seed, Supplier<StateMachine<Request, Answer>> factory) throws IOException {
+    private static void compare(long seed, Supplier<StateMachine<Request, Response>> factory) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         LocalRange log = new LocalRange(1);
-        StateMachine<Request, Answer> steady = factory.get();
-        StateMachine<Request, Answer> restored = factory.get();
+        StateMachine<Request, Response> steady = factory.get();
+        StateMachine<Request, Response> restored = factory.get();
         List<FieldDescriptor> kinds = Request.getDescriptor().getOneofs().get(0).getFields();
         for (int step = 0; step < 400; step++) {
             Request.Builder builder = Request.newBuilder().setSeen(random.nextInt(8) == 0 ? number(random) : 0);

@@ -6,7 +6,6 @@ import static dev.multipaxos.ranges.machine.LocalRange.keys;
 import static dev.multipaxos.ranges.machine.LocalRange.writing;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
@@ -15,6 +14,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Prepare;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
@@ -94,7 +94,7 @@ class RangeMachineTest {
     @Test
     void a_timestamp_more_than_five_seconds_ahead_of_the_log_is_refused_and_does_not_move_the_clock() {
         Request.Builder commit = Request.newBuilder().setCommit(writing("a", "1"));
-        Answer refused = range.apply(commit.setTime(range.micros + 5 * SECOND + 1));
+        Response refused = range.apply(commit.setTime(range.micros + 5 * SECOND + 1));
         assertThat(refused.getStatus()).isEqualTo(Status.AHEAD);
         assertThat(refused.getClock()).isZero();
         assertThat(range.apply(commit.setTime(range.micros + 5 * SECOND)).getStatus())

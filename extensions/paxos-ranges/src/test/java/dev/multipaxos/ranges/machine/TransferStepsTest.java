@@ -3,11 +3,11 @@ package dev.multipaxos.ranges.machine;
 import static dev.multipaxos.ranges.machine.LocalRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.Span;
@@ -41,10 +41,10 @@ class TransferStepsTest {
     }
 
     /** Copies the versions newer than the given timestamp, and returns the first chunk that was copied. */
-    private Answer copy(long since) {
+    private Response copy(long since) {
         Export.Builder export = Export.newBuilder().setTransfer(1).setSince(since);
-        Answer first = source.query(Request.newBuilder().setExport(export));
-        for (Answer piece = first; ; ) {
+        Response first = source.query(Request.newBuilder().setExport(export));
+        for (Response piece = first; ; ) {
             target.apply(Request.newBuilder().setReceive(arrival(7).addAllVersions(piece.getVersionsList())));
             if (!piece.hasRest()) {
                 return first;
@@ -55,7 +55,7 @@ class TransferStepsTest {
 
     private void handOver(long since) {
         source.apply(Request.newBuilder().setSeal(1));
-        Answer last = copy(since);
+        Response last = copy(since);
         assertThat(last.getDrained()).isTrue();
         target.apply(Request.newBuilder()
                 .setSeen(last.getClock())
@@ -116,7 +116,7 @@ class TransferStepsTest {
     void late_steps_of_a_finished_transfer_have_no_effect() {
         source.put("x", "1");
         begin();
-        Answer piece = copy(0);
+        Response piece = copy(0);
         handOver(0);
         source.apply(Request.newBuilder().setDrop(1));
         target.put("x", null);
@@ -127,7 +127,7 @@ class TransferStepsTest {
                         target.apply(Request.newBuilder().setOpen(arrival(7).addAllVersions(piece.getVersionsList()))),
                         source.apply(Request.newBuilder().setOffer(SPLIT)),
                         source.apply(Request.newBuilder().setSeal(1))))
-                .extracting(Answer::getStatus)
+                .extracting(Response::getStatus)
                 .containsOnly(Status.DONE);
         assertThat(target.value("x", 0)).isNull();
     }

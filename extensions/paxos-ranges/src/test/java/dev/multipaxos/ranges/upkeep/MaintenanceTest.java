@@ -9,8 +9,8 @@ import dev.multipaxos.ranges.client.Page;
 import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.ScriptedGroups;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
@@ -54,11 +54,11 @@ class MaintenanceTest {
                 : completedFuture(
                         switch (request.getKindCase()) {
                             case DESCRIBE ->
-                                Answer.newBuilder()
+                                Response.newBuilder()
                                         .setClock(AHEAD_MICROS)
                                         .setSummary(Summary.newBuilder().setKeys(Span.ALL.toKeys()));
                             case READ ->
-                                Answer.newBuilder()
+                                Response.newBuilder()
                                         .setTimestamp(request.getRead().getAt());
                             case HEAR -> directory.apply(new At(1, Instant.EPOCH), request).toBuilder();
                             default -> directory.query(request).toBuilder();

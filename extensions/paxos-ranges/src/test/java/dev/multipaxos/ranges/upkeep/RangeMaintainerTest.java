@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.ScriptedGroups;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.Messages;
@@ -28,8 +28,8 @@ class RangeMaintainerTest implements Hosting {
     @Test
     void an_emptied_range_stays_until_its_commits_are_finished() {
         ScriptedGroups groups = new ScriptedGroups(request -> switch (request.getKindCase()) {
-            case DESCRIBE -> completedFuture(Answer.newBuilder().setSummary(summary));
-            case KNOWS -> completedFuture(Messages.answer(Status.DONE));
+            case DESCRIBE -> completedFuture(Response.newBuilder().setSummary(summary));
+            case KNOWS -> completedFuture(Messages.response(Status.DONE));
             default -> failedFuture(new PaxosException.Unavailable("the participant has no majority"));
         });
         Policy policy = new Policy(1 << 20, 1_000, Duration.ofMinutes(1), Duration.ofMinutes(1));

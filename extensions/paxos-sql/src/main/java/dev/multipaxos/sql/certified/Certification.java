@@ -1,8 +1,8 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Sequence;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -41,7 +41,7 @@ final class Certification {
      * @throws SQLException if this member's database fails; other members would not get that result, so the node must
      *     stop
      */
-    Answer execute(long slot, Schema schema, Commit commit) throws SQLException {
+    Reply execute(long slot, Schema schema, Commit commit) throws SQLException {
         if (commit.getSchema() != schema.number()) {
             reportMissingMigration(slot, schema, commit);
             return conflict("the schema has changed");
@@ -139,7 +139,7 @@ final class Certification {
         }
     }
 
-    private Answer write(long slot, Schema schema, List<Step> steps) throws SQLException {
+    private Reply write(long slot, Schema schema, List<Step> steps) throws SQLException {
         // Use a savepoint for several writes or a cascading delete. A single-row write is atomic by itself, but a
         // failed cascade may not be.
         boolean several = steps.size() > 1
@@ -158,7 +158,7 @@ final class Certification {
                 crashPoints.reached("a step is written");
             }
         } catch (SQLException e) {
-            Answer refusal = refused(e);
+            Reply refusal = refused(e);
             if (several) {
                 statements.run("ROLLBACK TO paxos_steps");
                 statements.run("RELEASE paxos_steps");
@@ -176,7 +176,7 @@ final class Certification {
                         .forEach(follower -> lastChanges.changed(schema.tables().get(follower), slot));
             }
         }
-        return Answer.newBuilder().setCommitted(slot).build();
+        return Reply.newBuilder().setCommitted(slot).build();
     }
 
     private void write(Table table, Step step) throws SQLException {
@@ -208,19 +208,19 @@ final class Certification {
         statement.clearParameters(); // the cached statement would keep the values in the heap
     }
 
-    private static Answer conflict(String what) {
-        return Answer.newBuilder().setConflict(what).build();
+    private static Reply conflict(String what) {
+        return Reply.newBuilder().setConflict(what).build();
     }
 
     /** Returns an error as the command's result if every member gets the same error. Throws any other error. */
-    private static Answer refused(SQLException e) throws SQLException {
+    private static Reply refused(SQLException e) throws SQLException {
         if (!Connections.isDeterministic(e)) {
             throw e;
         }
-        return refused(Connections.isConstraint(e) ? Connections.says(e) : Connections.saysBriefly(e));
+        return refused(Connections.isConstraint(e) ? Connections.message(e) : Connections.briefMessage(e));
     }
 
-    private static Answer refused(String why) {
-        return Answer.newBuilder().setRefused(why).build();
+    private static Reply refused(String why) {
+        return Reply.newBuilder().setRefused(why).build();
     }
 }

@@ -1,8 +1,8 @@
 package dev.multipaxos.sql.certified;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
@@ -24,11 +24,11 @@ public final class CertifiedClient {
     private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final PaxosClient<Request, Answer> client;
+    private final PaxosClient<Request, Reply> client;
     private final TransactionRetry retry = new TransactionRetry();
     private volatile boolean upgraded;
 
-    public CertifiedClient(PaxosClient<Request, Answer> client) {
+    public CertifiedClient(PaxosClient<Request, Reply> client) {
         this.client = client;
     }
 
@@ -43,16 +43,16 @@ public final class CertifiedClient {
         }
         long startNanos = System.nanoTime();
         while (!upgraded) {
-            Answer answer = retry.run(
-                    () -> ask(Consistency.LINEARIZABLE, statements, false)
+            Reply response = retry.run(
+                    () -> rehearse(Consistency.LINEARIZABLE, statements, false)
                             .thenApply(found -> new TransactionRetry.Attempt<>(
                                     found,
                                     found.getRehearsed().hasCommit()
                                             ? found.getRehearsed().getCommit()
                                             : null)),
                     client::propose);
-            if (answer.hasRehearsed()) {
-                return answer.getRehearsed().getResultsList();
+            if (response.hasRehearsed()) {
+                return response.getRehearsed().getResultsList();
             } else if (!upgraded && System.nanoTime() - startNanos > UPGRADE_WAIT_NANOS) {
                 throw SqlFailure.notUpgraded();
             }
@@ -67,28 +67,28 @@ public final class CertifiedClient {
         if (upgraded || isUpgraded(consistency)) {
             return null;
         }
-        Answer answer = Futures.await(ask(consistency, List.of(query), true));
-        return answer.hasRehearsed() ? answer.getRehearsed().getResults(0) : null;
+        Reply response = Futures.await(rehearse(consistency, List.of(query), true));
+        return response.hasRehearsed() ? response.getRehearsed().getResults(0) : null;
     }
 
     /** Checks for the upgrade with an empty request, because the real statements may exceed format 1's size limit. */
     private boolean isUpgraded(Consistency consistency) {
-        return Futures.await(ask(consistency, List.of(), true)).getUpgraded();
+        return Futures.await(rehearse(consistency, List.of(), true)).getUpgraded();
     }
 
-    private CompletableFuture<Answer> ask(Consistency consistency, List<Statement> statements, boolean readOnly) {
+    private CompletableFuture<Reply> rehearse(Consistency consistency, List<Statement> statements, boolean readOnly) {
         Rehearse.Builder batch = Rehearse.newBuilder()
                 .addAllStatements(statements)
                 .setReadOnly(readOnly)
                 .setKnowsFormat2(true);
         return client.read(consistency, Request.newBuilder().setRehearse(batch).build())
-                .thenApply(answer -> {
-                    if (answer.hasFailure()) {
-                        throw new SqlFailure(answer.getFailure(), List.of());
-                    } else if (answer.getUpgraded()) {
+                .thenApply(response -> {
+                    if (response.hasFailure()) {
+                        throw new SqlFailure(response.getFailure(), List.of());
+                    } else if (response.getUpgraded()) {
                         upgraded = true;
                     }
-                    return answer;
+                    return response;
                 });
     }
 }

@@ -3,10 +3,10 @@ package dev.multipaxos.sql.certified;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Row;
@@ -83,18 +83,18 @@ public final class CertifiedDatabase {
     }
 
     /** Applies a {@link Commit} or a {@link Migrate} inside the transaction of its slot. */
-    public Answer apply(Context at, Request command) throws SQLException {
+    public Reply apply(Context at, Request command) throws SQLException {
         if (command.hasCommit()) {
             return certification.execute(at.slot(), schema, command.getCommit());
         }
-        Answer answer = migrations.execute(at.slot(), at.logTime(), schema, command.getMigrate());
-        if (answer.hasCommitted()) {
+        Reply result = migrations.execute(at.slot(), at.logTime(), schema, command.getMigrate());
+        if (result.hasCommitted()) {
             users.clear();
             schema = readSchema();
             lastChanges.keepOnly(schema);
             migrations.createTriggers(schema);
         }
-        return answer;
+        return result;
     }
 
     /** Records in the database which tables this slot has changed. */
@@ -128,7 +128,7 @@ public final class CertifiedDatabase {
         try {
             own.run("BEGIN");
         } catch (SQLException e) {
-            return new Rehearsed<>(null, new SqlException.Failed(Connections.says(e), e), null);
+            return new Rehearsed<>(null, new SqlException.Failed(Connections.message(e), e), null);
         }
         changeCapture.begin(workLimit);
         try {
@@ -171,16 +171,16 @@ public final class CertifiedDatabase {
     }
 
     /** Performs the trial run of a client's batch. If a statement fails, the response reports the failure. */
-    public Answer rehearse(long slot, Rehearse batch) throws SQLException {
+    public Reply rehearse(long slot, Rehearse batch) throws SQLException {
         Rehearsed<List<Result>> rehearsed = rehearse(slot, batch.getReadOnly(), transaction -> run(transaction, batch));
         Throwable thrown = rehearsed.thrown();
         if (thrown != null) {
-            return Answer.newBuilder().setFailure(failure(thrown)).build();
+            return Reply.newBuilder().setFailure(failure(thrown)).build();
         }
-        SqlProto.Rehearsed.Builder answer =
+        SqlProto.Rehearsed.Builder result =
                 SqlProto.Rehearsed.newBuilder().addAllResults(Objects.requireNonNull(rehearsed.result()));
-        return Answer.newBuilder()
-                .setRehearsed(rehearsed.commit() == null ? answer : answer.setCommit(rehearsed.commit()))
+        return Reply.newBuilder()
+                .setRehearsed(rehearsed.commit() == null ? result : result.setCommit(rehearsed.commit()))
                 .build();
     }
 

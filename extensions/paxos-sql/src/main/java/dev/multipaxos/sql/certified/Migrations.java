@@ -1,8 +1,8 @@
 package dev.multipaxos.sql.certified;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import java.sql.Connection;
@@ -82,12 +82,12 @@ final class Migrations {
      * @throws IllegalStateException if this member's SQLite interprets the migration differently than the version that
      *     performed the trial run
      */
-    Answer execute(long slot, Instant logTime, Schema schema, Migrate migration) throws SQLException {
+    Reply execute(long slot, Instant logTime, Schema schema, Migrate migration) throws SQLException {
         Migrate done = done(migration.getId());
         if (done != null) {
-            return Answer.newBuilder().setDone(done).build();
+            return Reply.newBuilder().setDone(done).build();
         } else if (migration.getSchema() != schema.number()) {
-            return Answer.newBuilder().setConflict("the schema has changed").build();
+            return Reply.newBuilder().setConflict("the schema has changed").build();
         }
         statements.clear(); // Prepared statements would prevent a table from being dropped.
         Connections.run(statements.connection(), "SAVEPOINT paxos_migration_steps");
@@ -95,13 +95,13 @@ final class Migrations {
         if (problem != null) {
             Connections.run(statements.connection(), "ROLLBACK TO paxos_migration_steps");
             Connections.run(statements.connection(), "RELEASE paxos_migration_steps");
-            return Answer.newBuilder().setRefused(problem).build();
+            return Reply.newBuilder().setRefused(problem).build();
         }
         Connections.run(statements.connection(), "RELEASE paxos_migration_steps");
         note(
                 statements.get("INSERT INTO paxos_migration VALUES(?,?,?)"),
                 migration.toBuilder().setSchema(schema.number() + 1).build());
-        return Answer.newBuilder().setCommitted(slot).build();
+        return Reply.newBuilder().setCommitted(slot).build();
     }
 
     /** {@return why every member refuses the migration; null if it was applied} */
@@ -132,7 +132,7 @@ final class Migrations {
             if (!Connections.isStatementError(e)) {
                 throw e;
             }
-            return differs(migration, "cannot be carried out: " + Connections.saysBriefly(e), e);
+            return differs(migration, "cannot be carried out: " + Connections.briefMessage(e), e);
         }
         try (statement) {
             AddedCheck check = AddedCheck.of(SqlText.statements(sql).get(0));
@@ -150,7 +150,7 @@ final class Migrations {
                             && migration.getEngine().equals(engine))) {
                 throw e;
             }
-            return Connections.says(e); // The error depends on the rows, which are the same on every member.
+            return Connections.message(e); // The error depends on the rows, which are the same on every member.
         }
     }
 

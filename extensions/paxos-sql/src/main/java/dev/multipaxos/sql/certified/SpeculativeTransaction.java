@@ -37,7 +37,7 @@ public final class SpeculativeTransaction {
     private final DB database;
     private final Set<Integer> reliedOn = new HashSet<>();
 
-    private boolean over;
+    private boolean ended;
     // A failure that is recorded here ends the transaction: SQLite may have rolled back more than the statement.
     private @Nullable String failure;
 
@@ -67,7 +67,7 @@ public final class SpeculativeTransaction {
     }
 
     void end() {
-        over = true;
+        ended = true;
     }
 
     /** Runs a statement. */
@@ -89,9 +89,9 @@ public final class SpeculativeTransaction {
     }
 
     private void check() {
-        if (over || Thread.currentThread() != thread) {
+        if (ended || Thread.currentThread() != thread) {
             throw new IllegalStateException(
-                    "this Sql belongs to a transaction that " + (over ? "has ended" : "runs on another thread")
+                    "this Sql belongs to a transaction that " + (ended ? "has ended" : "runs on another thread")
                             + ": use it only inside the function that it was given to");
         } else if (failure != null) {
             throw new SqlException.Failed(
@@ -176,13 +176,13 @@ public final class SpeculativeTransaction {
     private SqlException failed(String sql, SQLException e) {
         String shown = " (" + SqlText.shown(sql) + ")";
         if (Connections.isConstraint(e)) {
-            return new SqlException.Constraint(Connections.says(e) + shown, e);
+            return new SqlException.Constraint(Connections.message(e) + shown, e);
         }
-        String says = describe(e);
+        String message = describe(e);
         if (!(Connections.isMistake(e) && SqlText.statements(sql).get(0).verb().equals("SELECT"))) {
-            failure = says + shown;
+            failure = message + shown;
         }
-        return new SqlException.Failed(says + shown, e);
+        return new SqlException.Failed(message + shown, e);
     }
 
     private String describe(SQLException e) {
@@ -190,6 +190,6 @@ public final class SpeculativeTransaction {
         if (exceeded != null) {
             return exceeded;
         }
-        return Connections.isTooBig(e) ? workLimit.heap().valueTooLarge() : Connections.saysBriefly(e);
+        return Connections.isTooBig(e) ? workLimit.heap().valueTooLarge() : Connections.briefMessage(e);
     }
 }

@@ -1,12 +1,12 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.sql.SqlException;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 import dev.multipaxos.sql.session.Futures;
+import dev.multipaxos.util.Backoff;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -45,17 +45,17 @@ public final class TransactionRetry {
      * The outcome of one attempt.
      * @param result the result for the caller
      * @param commit the command to propose; null if there are no writes
-     * @param answer the result of that command
+     * @param response the result of that command
      */
     public record Attempt<T extends @Nullable Object>(
-            T result, @Nullable Commit commit, Answer answer) {
+            T result, @Nullable Commit commit, Reply response) {
         public Attempt(T result, @Nullable Commit commit) {
-            this(result, commit, Answer.getDefaultInstance());
+            this(result, commit, Reply.getDefaultInstance());
         }
     }
 
     public <T extends @Nullable Object> T run(
-            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Answer>> propose) {
+            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Reply>> propose) {
         try {
             return runUntilDone(rehearse, propose);
         } finally {
@@ -66,31 +66,31 @@ public final class TransactionRetry {
     }
 
     private <T extends @Nullable Object> T runUntilDone(
-            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Answer>> propose) {
+            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Reply>> propose) {
         List<Step> refused = List.of();
         for (int attempt = 1; ; attempt++) {
             // The command is proposed on the thread that finished the trial run, so the caller wakes up only once.
             Attempt<T> ended = Futures.await(rehearse.get().thenCompose(found -> proposed(found, propose)));
-            Answer answer = ended.answer();
+            Reply response = ended.response();
             Commit commit = ended.commit();
-            if (commit == null || answer.hasCommitted()) {
+            if (commit == null || response.hasCommitted()) {
                 return ended.result();
-            } else if (answer.hasRefused() && commit.getStepsList().equals(refused)) {
+            } else if (response.hasRefused() && commit.getStepsList().equals(refused)) {
                 // Twice in a row, the same row changes passed the trial run but were refused when they were applied.
                 // Concurrent transactions are therefore not the cause.
                 throw new SqlException.Constraint(
-                        answer.getRefused()
+                        response.getRefused()
                                 + ". Each row is checked as it is written: if a statement writes several rows that"
                                 + " refer to each other, write them one by one: insert the referenced rows first, and"
                                 + " delete them last",
                         null);
             } else if (attempt == MAX) {
                 throw new SqlException.Conflict("the transaction conflicted with others " + MAX + " times: "
-                        + answer.getConflict() + answer.getRefused()
+                        + response.getConflict() + response.getRefused()
                         + ". Nothing has taken effect. Try again later, or access fewer contended rows");
             }
             conflicts.increment();
-            refused = answer.hasRefused() ? commit.getStepsList() : List.of();
+            refused = response.hasRefused() ? commit.getStepsList() : List.of();
             if (attempt < QUEUED_AFTER || !hasTurn()) {
                 pause(attempt);
             }
@@ -98,19 +98,19 @@ public final class TransactionRetry {
     }
 
     private static <T extends @Nullable Object> CompletableFuture<Attempt<T>> proposed(
-            Attempt<T> found, Function<Request, CompletableFuture<Answer>> propose) {
+            Attempt<T> found, Function<Request, CompletableFuture<Reply>> propose) {
         Commit commit = found.commit();
         if (commit == null) {
             return CompletableFuture.completedFuture(found);
         }
-        CompletableFuture<Answer> answer;
+        CompletableFuture<Reply> future;
         try {
-            answer = propose.apply(Request.newBuilder().setCommit(commit).build());
+            future = propose.apply(Request.newBuilder().setCommit(commit).build());
         } catch (IllegalArgumentException e) {
             throw new SqlException.Refused("the transaction changes too much data: " + e.getMessage()
                     + ". Split it into several transactions");
         }
-        return answer.thenApply(said -> new Attempt<>(found.result(), commit, said));
+        return future.thenApply(response -> new Attempt<>(found.result(), commit, response));
     }
 
     /**

@@ -234,11 +234,12 @@ public final class EffectApplier {
             if (!Connections.isStatementError(e)) {
                 throw e;
             } else if (next.getEngine().equals(engine)) {
-                return Connections.saysBriefly(e);
+                return Connections.briefMessage(e);
             }
             throw new IllegalStateException(
                     "the leader executed batch " + (batch + 1) + " with SQLite " + next.getEngine()
-                            + ", but this member's SQLite " + engine + " cannot apply it: " + Connections.saysBriefly(e)
+                            + ", but this member's SQLite " + engine + " cannot apply it: "
+                            + Connections.briefMessage(e)
                             + ". Start this member with the same version of sqlite-jdbc as the others",
                     e);
         }

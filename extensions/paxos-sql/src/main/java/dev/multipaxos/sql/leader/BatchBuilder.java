@@ -153,7 +153,7 @@ final class BatchBuilder {
             queue.add(added);
             snapshots.observe(added, step);
             if (holder != null) {
-                snapshots.moveIfImpatient(added, holder.transaction(), System.nanoTime());
+                snapshots.moveIfOverdue(added, holder.transaction(), System.nanoTime());
             }
         } else {
             step.respond(queue.responseToUnknown(write));
@@ -180,7 +180,7 @@ final class BatchBuilder {
      */
     void expire(boolean canUpgrade) {
         long nowNanos = System.nanoTime();
-        queue.waiting().forEach(waiter -> snapshots.moveIfImpatient(waiter, holding(), nowNanos));
+        queue.waiting().forEach(waiter -> snapshots.moveIfOverdue(waiter, holding(), nowNanos));
         queue.expire(canUpgrade, nowNanos);
         snapshots.expire(holding());
     }
@@ -211,7 +211,7 @@ final class BatchBuilder {
             // Fail the transaction, and discard the batch and its connection. Nothing has been committed, so the member
             // can continue with a new connection.
             LOG.warn("cannot execute a transaction on {}", file, e);
-            String why = e instanceof SQLException error ? Connections.saysBriefly(error) : e.toString();
+            String why = e instanceof SQLException error ? Connections.briefMessage(error) : e.toString();
             if (next != null && next.equals(queue.of(next.caller()))) {
                 holder = null;
                 queue.end(

@@ -3,10 +3,10 @@ package dev.multipaxos.sql.leader;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.effects.EffectLog;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.sqlite.SqlFailure;
@@ -59,13 +59,13 @@ final class BatchProposer {
         // execution time.
         Duration deadline = cluster.link().callDeadline().plusNanos(4 * (proposedNanos - batch.startNanos));
         boolean inChunks = bytes > chunkBytes() || (bytes > 0 && background.isSlow(batch.workNanos));
-        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        CompletableFuture<Reply> future = new CompletableFuture<>();
         Runnable send = () -> {
-            CompletableFuture<Answer> proposal;
+            CompletableFuture<Reply> proposal;
             try {
                 proposal = cluster.propose(lastCommand(batch, inChunks, deadline), deadline);
             } catch (IOException | RuntimeException e) {
-                answer.completeExceptionally(new NotProposed(e));
+                future.completeExceptionally(new NotProposed(e));
                 return;
             }
             // Local reads do not wait for the commit of a chunked batch, so its responses must.
@@ -75,13 +75,13 @@ final class BatchProposer {
             }
             CompletableFuture<?> unused = proposal.whenComplete((result, failure) -> {
                 if (failure == null) {
-                    answer.complete(result);
+                    future.complete(result);
                 } else {
-                    answer.completeExceptionally(failure);
+                    future.completeExceptionally(failure);
                 }
             });
         };
-        CompletableFuture<?> done = answer.handle((result, failure) -> {
+        CompletableFuture<?> done = future.handle((result, failure) -> {
             if (result != null && result.hasCommitted()) {
                 limits.onCommitted(bytes, System.nanoTime() - proposedNanos);
             }
@@ -130,7 +130,7 @@ final class BatchProposer {
         long id = ThreadLocalRandom.current().nextLong();
         int bytes = chunkBytes();
         int chunks = (int) ((log.size() + bytes - 1) / bytes);
-        Deque<CompletableFuture<Answer>> inFlight = new ArrayDeque<>();
+        Deque<CompletableFuture<Reply>> inFlight = new ArrayDeque<>();
         long[] sentNanos = new long[chunks];
         int window = 1;
         for (int index = 0; index < chunks || !inFlight.isEmpty(); ) {
@@ -155,12 +155,12 @@ final class BatchProposer {
         return Batch.newBuilder().setBase(base).setEffects(effects).setEngine(engine);
     }
 
-    private static void respond(OpenBatch batch, @Nullable Answer answer, @Nullable Throwable failure) {
-        if (answer != null && answer.hasCommitted()) {
+    private static void respond(OpenBatch batch, @Nullable Reply result, @Nullable Throwable failure) {
+        if (result != null && result.hasCommitted()) {
             batch.finished.forEach(one -> one.step().respond(one.response()));
-        } else if (answer != null && answer.hasRefused()) {
+        } else if (result != null && result.hasRefused()) {
             batch.respond(
-                    failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + answer.getRefused()));
+                    failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + result.getRefused()));
         } else if (failure == null) {
             batch.respond(Step.LOST); // Another leader's batch was chosen first.
         } else {
@@ -193,7 +193,7 @@ final class BatchProposer {
      *
      * @return whether the client has received a batch to propose
      */
-    boolean handOver(OpenBatch batch) {
+    boolean sendToClient(OpenBatch batch) {
         OpenBatch.Finished only = batch.finished.get(0);
         try (EffectLog log = batch.log) {
             if (log.size() > chunkBytes()) {
@@ -204,7 +204,7 @@ final class BatchProposer {
             }
             if (log.size() > 0) {
                 only.step()
-                        .handOver(
+                        .setBatch(
                                 batch(batch.base, log.read(0, (int) log.size())).build());
             }
             batch.respond(only.response());

@@ -2,7 +2,7 @@ package dev.multipaxos.sql.leader;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.service.ServiceLink;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -12,10 +12,10 @@ import java.util.function.Supplier;
 public interface Cluster {
 
     /** {@return the link to the node} */
-    ServiceLink<Request, Answer> link();
+    ServiceLink<Request, Reply> link();
 
     /** Proposes a command, like {@link dev.multipaxos.PaxosNode#propose}. */
-    CompletableFuture<Answer> propose(Request command, Duration deadline);
+    CompletableFuture<Reply> propose(Request command, Duration deadline);
 
     /** Runs a function on the apply thread between two slots, like {@link dev.multipaxos.PaxosNode#read}. */
     <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query);

@@ -41,7 +41,7 @@ public final class Sequencer implements AutoCloseable {
      * A client that uses command format 1 (the older protocol) proposes its batch itself. Other transactions wait at
      * most this long for that batch.
      */
-    private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long CLIENT_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
      * The state of the member's database.
@@ -78,8 +78,8 @@ public final class Sequencer implements AutoCloseable {
     // The mutex guards the following fields.
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
     private boolean holderAbandoned; // whether the inbox has a step that abandons the running transaction
-    private long handedOverBase = -1;
-    private long handedOverNanos;
+    private long clientBatchBase = -1;
+    private long clientBatchNanos;
     private long tickNanos = System.nanoTime();
 
     public Sequencer(Path directory, Timeouts timeouts) {
@@ -267,7 +267,7 @@ public final class Sequencer implements AutoCloseable {
             }
             return false;
         }
-        return current.batch() != handedOverBase || System.nanoTime() - handedOverNanos > HAND_OVER_NANOS;
+        return current.batch() != clientBatchBase || System.nanoTime() - clientBatchNanos > CLIENT_BATCH_NANOS;
     }
 
     /**
@@ -303,9 +303,9 @@ public final class Sequencer implements AutoCloseable {
         if (!batch.finished.get(0).step().proposedByCaller) {
             stalls.allowNanos(2 * batch.workNanos); // Applying a batch takes about as long as executing it did.
             await(proposer.propose(batch).whenComplete((done, failure) -> stalls.allowNanos(0)));
-        } else if (proposer.handOver(batch)) {
-            handedOverBase = batch.base;
-            handedOverNanos = System.nanoTime();
+        } else if (proposer.sendToClient(batch)) {
+            clientBatchBase = batch.base;
+            clientBatchNanos = System.nanoTime();
         }
     }
 

@@ -2,7 +2,6 @@ package dev.multipaxos.sql.leader;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
@@ -12,6 +11,7 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -34,7 +34,7 @@ final class SnapshotRunner {
     private final Duration statementTimeout;
     private CompletableFuture<?> tasks = CompletableFuture.completedFuture(true);
     private @Nullable Step running;
-    private volatile boolean begun;
+    private volatile boolean started;
 
     /** Creates a runner, and starts to open its snapshot. */
     SnapshotRunner(Endpoint.Channel channel, Executor executor, Settings settings, Duration statementTimeout) {
@@ -42,17 +42,17 @@ final class SnapshotRunner {
         this.executor = executor;
         this.settings = settings;
         this.statementTimeout = statementTimeout;
-        enqueue(() -> begun = query(NO_OP, Read.Snapshot.BEGIN).getResultsCount() > 0);
+        enqueue(() -> started = query(NO_OP, Read.Snapshot.BEGIN).getResultsCount() > 0);
     }
 
     /** {@return whether the snapshot has been opened} */
-    boolean hasBegun() {
-        return begun;
+    boolean hasStarted() {
+        return started;
     }
 
     /** {@return whether the snapshot could not be opened} Valid until the first query. */
     boolean hasFailed() {
-        return tasks.isDone() && !begun;
+        return tasks.isDone() && !started;
     }
 
     /** Runs a step that consists of one query. The response is LOST if the snapshot is not open. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves transactions that have only read from the write lock and its queue to snapshots, when their {@linkplain
- * ReaderPatience patience} has run out, and serves them there. Guarded by the mutex of the {@link Sequencer}.
+ * ReaderTimeouts patience} has run out, and serves them there. Guarded by the mutex of the {@link Sequencer}.
  *
  * <p>The caller does not notice the move. A transaction that keeps reading is serialized at its snapshot, which was the
  * latest state at a moment of the transaction, so its commit needs no check. Any statement other than a query gets the
@@ -36,7 +36,7 @@ final class SnapshotTransactions implements AutoCloseable {
 
     private final LockQueue queue;
     private final Timeouts timeouts;
-    private final ReaderPatience patience = new ReaderPatience();
+    private final ReaderTimeouts readerTimeouts = new ReaderTimeouts();
     private final Map<Long, Moved> byCaller = new HashMap<>();
     private final ThreadPoolExecutor executor;
     private volatile @Nullable LongFunction<Endpoint.Channel> channels;
@@ -74,7 +74,7 @@ final class SnapshotTransactions implements AutoCloseable {
         transaction.thread = step.write.getThread();
         if (transaction.onlyReads && !step.onlyReads()) {
             transaction.onlyReads = false;
-            patience.onWrite(transaction);
+            readerTimeouts.onWrite(transaction);
         } else if (transaction.onlyReads) {
             transaction.hasVolatileQuery |= step.mayBeVolatile(volatileViews);
         }
@@ -90,7 +90,7 @@ final class SnapshotTransactions implements AutoCloseable {
         Transaction next = queue.next();
         if (holder.onlyReads && next != null && next.pending != null) {
             long nowNanos = System.nanoTime();
-            patience.onNeedlessWait(holder, Math.min(holder.heldNanos(), nowNanos - next.pending.arrivalNanos));
+            readerTimeouts.onNeedlessWait(holder, Math.min(holder.heldNanos(), nowNanos - next.pending.arrivalNanos));
         }
     }
 
@@ -123,7 +123,7 @@ final class SnapshotTransactions implements AutoCloseable {
     }
 
     /** Moves a transaction that waits for the lock, if it has waited for too long or the holder is slow. */
-    void moveIfImpatient(Transaction waiter, @Nullable Transaction holder, long nowNanos) {
+    void moveIfOverdue(Transaction waiter, @Nullable Transaction holder, long nowNanos) {
         Step step = waiter.pending;
         if (!serving
                 || !waiter.onlyReads
@@ -135,10 +135,10 @@ final class SnapshotTransactions implements AutoCloseable {
         }
         long waitedNanos = Math.min(nowNanos - step.arrivalNanos, nowNanos - servingSinceNanos);
         boolean blocksOwnThread = holder != null && holder.sharesThreadWith(waiter);
-        long patienceNanos = patience.nanos(waiter, blocksOwnThread);
-        if (Math.max(waitedNanos, holder == null ? 0 : holder.heldNanos()) >= patienceNanos
+        long timeoutNanos = readerTimeouts.nanos(waiter, blocksOwnThread);
+        if (Math.max(waitedNanos, holder == null ? 0 : holder.heldNanos()) >= timeoutNanos
                 || queue.isLockTimeoutOver(step, nowNanos)) {
-            patience.onNeedlessWait(waiter, waitedNanos);
+            readerTimeouts.onNeedlessWait(waiter, waitedNanos);
             queue.remove(waiter);
             Moved moved = open(waiter);
             byCaller.put(waiter.caller(), moved);
@@ -160,12 +160,12 @@ final class SnapshotTransactions implements AutoCloseable {
         if (!holder.onlyReads) {
             return false;
         }
-        long patienceNanos = patience.nanos(holder, queue.hasThreadOf(holder));
-        boolean isInTheWay = queue.next() != null && (idleTimeoutPassed || holder.heldNanos() >= patienceNanos);
+        long timeoutNanos = readerTimeouts.nanos(holder, queue.hasThreadOf(holder));
+        boolean isInTheWay = queue.next() != null && (idleTimeoutPassed || holder.heldNanos() >= timeoutNanos);
         if (isInTheWay && move(holder)) {
             onRelease(holder);
             if (idleTimeoutPassed) {
-                patience.onIdleTimeout(holder);
+                readerTimeouts.onIdleTimeout(holder);
             }
             return true;
         }
@@ -196,7 +196,7 @@ final class SnapshotTransactions implements AutoCloseable {
             return false;
         }
         SnapshotRunner runner = runnerOf(holder);
-        return !runner.hasFailed() && !runner.hasBegun();
+        return !runner.hasFailed() && !runner.hasStarted();
     }
 
     /** Moves the holder of the lock if it has only read and its snapshot is open, and returns whether it did. */
@@ -205,7 +205,7 @@ final class SnapshotTransactions implements AutoCloseable {
         if (moved == null
                 || !moved.transaction().equals(holder)
                 || !holder.onlyReads
-                || !moved.runner().hasBegun()) {
+                || !moved.runner().hasStarted()) {
             return false;
         }
         leaving = null;

@@ -2,7 +2,7 @@ package dev.multipaxos.sql.leader;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.service.ServiceLink;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -40,12 +40,12 @@ final class StallClock {
     Cluster watching(Cluster cluster) {
         return new Cluster() {
             @Override
-            public ServiceLink<Request, Answer> link() {
+            public ServiceLink<Request, Reply> link() {
                 return cluster.link();
             }
 
             @Override
-            public CompletableFuture<Answer> propose(Request command, Duration deadline) {
+            public CompletableFuture<Reply> propose(Request command, Duration deadline) {
                 return watched(cluster.propose(command, deadline));
             }
 

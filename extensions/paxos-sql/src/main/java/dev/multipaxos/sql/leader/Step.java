@@ -103,7 +103,7 @@ public final class Step {
         return write.getStaysOpenAfterViolation() && write.getStep() > 0 && write.getStatementsCount() == 0;
     }
 
-    void handOver(Batch toPropose) {
+    void setBatch(Batch toPropose) {
         batch = toPropose;
     }
 

@@ -3,9 +3,9 @@ package dev.multipaxos.sql.machine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.effects.EffectApplier;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
 import java.sql.SQLException;
@@ -21,7 +21,7 @@ record CommandApplier(SlotStore store, CrashPoints crashPoints) {
      *
      * @throws SQLException if this member's database fails; the node must stop
      */
-    Answer apply(Context at, Request command) throws SQLException {
+    Reply apply(Context at, Request command) throws SQLException {
         return switch (command.getKindCase()) {
             case BATCH -> applyBatch(at, command.getBatch());
             case CHUNK -> storeChunk(at, command.getChunk());
@@ -31,13 +31,13 @@ record CommandApplier(SlotStore store, CrashPoints crashPoints) {
                         ? applyBatch(at, command.getCommit().getBatch())
                         : certify(at, command);
             case REHEARSE, CALL, KIND_NOT_SET ->
-                Answer.newBuilder()
+                Reply.newBuilder()
                         .setRefused("this is a question, and no command")
                         .build();
         };
     }
 
-    private Answer applyBatch(Context at, Batch batch) throws SQLException {
+    private Reply applyBatch(Context at, Batch batch) throws SQLException {
         EffectApplier applier = store.database().applier();
         if (applier == null || applier.batch() != batch.getBase()) {
             return conflict("another batch was applied first");
@@ -46,10 +46,10 @@ record CommandApplier(SlotStore store, CrashPoints crashPoints) {
         crashPoints.reached("a batch is applied");
         return problem == null
                 ? committed(at)
-                : Answer.newBuilder().setRefused(problem).build();
+                : Reply.newBuilder().setRefused(problem).build();
     }
 
-    private Answer storeChunk(Context at, Chunk chunk) throws SQLException {
+    private Reply storeChunk(Context at, Chunk chunk) throws SQLException {
         EffectApplier applier = store.database().applier();
         if (applier == null || applier.batch() != chunk.getBase()) {
             return conflict("another batch was applied first");
@@ -59,7 +59,7 @@ record CommandApplier(SlotStore store, CrashPoints crashPoints) {
         return committed(at);
     }
 
-    private Answer certify(Context at, Request command) throws SQLException {
+    private Reply certify(Context at, Request command) throws SQLException {
         CertifiedDatabase certified = store.database().certified();
         if (certified == null || store.isUpgrading()) {
             return conflict("the database has been upgraded");
@@ -68,18 +68,18 @@ record CommandApplier(SlotStore store, CrashPoints crashPoints) {
         return certified.apply(at, command);
     }
 
-    private Answer upgrade(Context at) throws SQLException {
+    private Reply upgrade(Context at) throws SQLException {
         if (store.database().certified() != null && !store.isUpgrading()) {
             store.upgrade();
         }
         return committed(at);
     }
 
-    private static Answer committed(Context at) {
-        return Answer.newBuilder().setCommitted(at.slot()).build();
+    private static Reply committed(Context at) {
+        return Reply.newBuilder().setCommitted(at.slot()).build();
     }
 
-    private static Answer conflict(String what) {
-        return Answer.newBuilder().setConflict(what).build();
+    private static Reply conflict(String what) {
+        return Reply.newBuilder().setConflict(what).build();
     }
 }

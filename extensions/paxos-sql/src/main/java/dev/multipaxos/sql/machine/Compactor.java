@@ -210,17 +210,17 @@ final class Compactor implements AutoCloseable {
     }
 
     private void measure(Path of) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         Supervisor supervisor = new Supervisor(() -> {
             if (isObsolete(of)) {
                 throw new IOException("the file is no longer in use");
             }
         });
         try (Connection connection = supervisor.watch(Connections.reader(of))) {
-            policy.measured(PageUsage.measure(connection), begunNanos, System.nanoTime());
+            policy.measured(PageUsage.measure(connection), startNanos, System.nanoTime());
         } catch (SQLException | RuntimeException e) {
             if (!isObsolete(of)) {
-                failed(of, begunNanos, supervisor.explain(e));
+                failed(of, startNanos, supervisor.explain(e));
             }
         }
     }
@@ -238,27 +238,27 @@ final class Compactor implements AutoCloseable {
     }
 
     private void rebuild(Path of, PageUsage usage, long floorBytes) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         Rebuild attempt = null;
-        try (Rebuild begun = pauses.await(() -> rebuild = new Rebuild(files, of, floorBytes, () -> isObsolete(of)))) {
-            attempt = begun;
-            long copyBytes = begun.copy();
+        try (Rebuild started = pauses.await(() -> rebuild = new Rebuild(files, of, floorBytes, () -> isObsolete(of)))) {
+            attempt = started;
+            long copyBytes = started.copy();
             crashPoints.reached("the database is copied");
-            begun.verify();
+            started.verify();
             crashPoints.reached("the copy is verified");
             OpenDatabase old = null;
             while (old == null) {
                 checkpoints.checkpoint(); // The switch waits for a running checkpoint, so the next one must be short.
-                begun.catchUp();
+                started.catchUp();
                 crashPoints.reached("the copy has caught up");
-                old = pauses.await(() -> begun.finish(store.database()) ? switchTo(begun) : null);
+                old = pauses.await(() -> started.finish(store.database()) ? switchTo(started) : null);
             }
-            policy.rebuilt(usage, copyBytes, begunNanos, System.nanoTime());
+            policy.rebuilt(usage, copyBytes, startNanos, System.nanoTime());
             LOG.info(
                     "rebuilt {} as {} in {} ms: {} bytes became {}",
                     of,
-                    begun.target().getFileName(),
-                    (System.nanoTime() - begunNanos) / 1_000_000,
+                    started.target().getFileName(),
+                    (System.nanoTime() - startNanos) / 1_000_000,
                     usage.bytes(),
                     copyBytes);
             remove(old);
@@ -266,7 +266,7 @@ final class Compactor implements AutoCloseable {
             if (attempt == null ? isObsolete(of) : attempt.isOutdated()) {
                 policy.outdated();
             } else {
-                failed(of, begunNanos, attempt == null ? e.toString() : attempt.explain(e));
+                failed(of, startNanos, attempt == null ? e.toString() : attempt.explain(e));
             }
         } finally {
             rebuild = null;
@@ -304,9 +304,9 @@ final class Compactor implements AutoCloseable {
         files.discard(old.file());
     }
 
-    private void failed(Path of, long begunNanos, String why) {
+    private void failed(Path of, long startNanos, String why) {
         LOG.warn("cannot compact {}, and will try again later: {}", of, why);
-        policy.failed(begunNanos, System.nanoTime());
+        policy.failed(startNanos, System.nanoTime());
     }
 
     /** Gives up the running round, and waits for the thread. */

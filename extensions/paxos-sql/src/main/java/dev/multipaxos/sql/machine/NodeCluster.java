@@ -4,17 +4,17 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.leader.Cluster;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** The {@link Cluster} of a running node. */
-public record NodeCluster(PaxosNode<Request, Answer> node, ServiceLink<Request, Answer> link) implements Cluster {
+public record NodeCluster(PaxosNode<Request, Reply> node, ServiceLink<Request, Reply> link) implements Cluster {
 
     @Override
-    public CompletableFuture<Answer> propose(Request command, Duration deadline) {
+    public CompletableFuture<Reply> propose(Request command, Duration deadline) {
         return node.propose(command, deadline);
     }
 

@@ -122,7 +122,7 @@ final class Rebuild implements AutoCloseable {
     }
 
     private void sync() throws IOException {
-        DatabaseFiles.force(target);
+        DatabaseFiles.sync(target);
         syncedNanos = System.nanoTime();
     }
 

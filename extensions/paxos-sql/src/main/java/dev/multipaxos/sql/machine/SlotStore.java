@@ -119,7 +119,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
                 throw e;
             }
         } catch (SQLException e) {
-            throw new IOException(file + " cannot be used: " + Connections.says(e) + ". " + files.advice(e), e);
+            throw new IOException(file + " cannot be used: " + Connections.message(e) + ". " + files.advice(e), e);
         }
         readers = new Readers(file);
         checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, listener, crashPoints);
@@ -152,7 +152,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
             Snapshots.create(file, slot, entries, content);
         } catch (SQLException e) {
             files.discard(file);
-            throw new IOException(file + " cannot be created: " + Connections.says(e), e);
+            throw new IOException(file + " cannot be created: " + Connections.message(e), e);
         } catch (IOException | RuntimeException e) {
             files.discard(file);
             throw e;
@@ -333,7 +333,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
                 store(slot);
             } catch (SQLException e) {
                 failedCommit = new StoreFailedException(
-                        "the database in " + files.directory() + " failed: " + Connections.says(e) + ". "
+                        "the database in " + files.directory() + " failed: " + Connections.message(e) + ". "
                                 + files.advice(e),
                         e);
             } catch (IOException | RuntimeException | Error e) { // In a read, any other throwable fails only that read.
@@ -455,7 +455,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
                     chunks) {
                 Snapshots.write(reader, files, chunks::insertInto, out);
             } catch (SQLException e) {
-                throw new IOException("the database cannot be read: " + Connections.says(e), e);
+                throw new IOException("the database cannot be read: " + Connections.message(e), e);
             }
             checkSynced();
         }
@@ -491,7 +491,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
             readers.become(file);
             old.close();
         } catch (SQLException e) {
-            throw new IOException(file + " cannot be opened: " + Connections.says(e), e);
+            throw new IOException(file + " cannot be opened: " + Connections.message(e), e);
         }
         transaction = Transaction.NONE;
         slot = installed;

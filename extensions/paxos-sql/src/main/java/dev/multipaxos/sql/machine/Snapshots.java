@@ -100,13 +100,13 @@ final class Snapshots {
 
     /** Replaces a copy with a compact one. If that is impossible, the copy stays as it is. */
     private static void compact(Path copy, DatabaseFiles files) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         Supervisor supervisor = new Supervisor(() -> {
             if (files.spareBytes() < 0) {
                 throw new IOException("the disk has too little free space");
             } else if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptedIOException("the member is stopping");
-            } else if (System.nanoTime() - begunNanos > COMPACTION_MAX.toNanos()) {
+            } else if (System.nanoTime() - startNanos > COMPACTION_MAX.toNanos()) {
                 throw new IOException("that takes more than " + COMPACTION_MAX.toMinutes() + " minutes");
             }
         });

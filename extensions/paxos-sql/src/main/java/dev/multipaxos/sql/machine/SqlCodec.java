@@ -4,8 +4,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 
@@ -40,16 +40,16 @@ public final class SqlCodec {
         }
     };
 
-    public static final Codec<Answer> ANSWERS = new Codec<>() {
+    public static final Codec<Reply> RESULTS = new Codec<>() {
         @Override
-        public Bytes encode(Answer answer) {
-            return Bytes.wrap(answer.toByteArray());
+        public Bytes encode(Reply result) {
+            return Bytes.wrap(result.toByteArray());
         }
 
         @Override
-        public Answer decode(Bytes bytes) {
+        public Reply decode(Bytes bytes) {
             try {
-                return Answer.parseFrom(UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.offset(), bytes.length()));
+                return Reply.parseFrom(UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.offset(), bytes.length()));
             } catch (InvalidProtocolBufferException e) {
                 throw new IllegalArgumentException("not a valid response of a SQL database: " + e.getMessage(), e);
             }

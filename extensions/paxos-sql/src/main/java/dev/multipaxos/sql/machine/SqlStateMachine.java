@@ -10,9 +10,9 @@ import dev.multipaxos.sql.effects.RowDigest;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.leader.Timeouts;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.server.MemberServer;
 import dev.multipaxos.sql.session.Endpoint;
@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The methods of the state machine run on the apply thread. {@link #close} is called last.
  */
 public final class SqlStateMachine
-        implements DurableStateMachine<Request, Answer>,
-                RequestService<Request, Answer>,
+        implements DurableStateMachine<Request, Reply>,
+                RequestService<Request, Reply>,
                 MemberServer.Database,
                 AutoCloseable {
     private static final Pattern APPLY_THREAD = Pattern.compile("paxos-[0-9]+-apply");
@@ -71,7 +71,7 @@ public final class SqlStateMachine
     private @Nullable TemporaryFiles temporaryFiles;
     private volatile @Nullable SlotStore store; // null before open
     private volatile @Nullable Sequencer sequencer;
-    private volatile @Nullable ServiceLink<Request, Answer> link;
+    private volatile @Nullable ServiceLink<Request, Reply> link;
     private volatile @Nullable Cluster cluster; // null before start
     private volatile @Nullable MemberServer server;
     private Timeouts timeouts = Timeouts.DEFAULTS;
@@ -203,7 +203,7 @@ public final class SqlStateMachine
     // ---- commands
 
     @Override
-    public Answer apply(Context at, Request command) {
+    public Reply apply(Context at, Request command) {
         if (broken != null) {
             throw new IllegalStateException(broken);
         }
@@ -238,18 +238,19 @@ public final class SqlStateMachine
      */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(
-                "the database in " + files.directory() + " failed: " + Connections.says(e) + ". " + files.advice(e), e);
+                "the database in " + files.directory() + " failed: " + Connections.message(e) + ". " + files.advice(e),
+                e);
     }
 
     // ---- requests
 
     @Override
-    public void attach(ServiceLink<Request, Answer> toNode) {
+    public void attach(ServiceLink<Request, Reply> toNode) {
         link = toNode;
     }
 
     /** {@return the link that the node has attached} */
-    public ServiceLink<Request, Answer> link() {
+    public ServiceLink<Request, Reply> link() {
         return opened(link);
     }
 
@@ -270,12 +271,12 @@ public final class SqlStateMachine
      */
     private record CommittingCluster(Cluster node, SlotStore store) implements Cluster {
         @Override
-        public ServiceLink<Request, Answer> link() {
+        public ServiceLink<Request, Reply> link() {
             return node.link();
         }
 
         @Override
-        public CompletableFuture<Answer> propose(Request command, Duration deadline) {
+        public CompletableFuture<Reply> propose(Request command, Duration deadline) {
             return node.propose(command, deadline);
         }
 
@@ -289,7 +290,7 @@ public final class SqlStateMachine
     }
 
     @Override
-    public boolean serve(Request request, Responder<Answer> responder) {
+    public boolean serve(Request request, Responder<Reply> responder) {
         MemberServer current = server;
         Rehearse rehearse = request.getRehearse();
         if (!request.hasCall() && (!request.hasRehearse() || !isUpgraded() || rehearse.getKnowsFormat2())) {
@@ -298,7 +299,7 @@ public final class SqlStateMachine
             responder.redirect(); // The member is starting, and the caller tries again.
         } else if (request.getCall().hasApplyReport()) {
             store().staging().onReport(request.getCall().getApplyReport());
-            responder.respond(Answer.newBuilder()
+            responder.respond(Reply.newBuilder()
                     .setCall(CallResponse.getDefaultInstance())
                     .build());
         } else if (request.hasCall()) {
@@ -311,16 +312,16 @@ public final class SqlStateMachine
     }
 
     @Override
-    public Answer query(Context at, Request query) {
+    public Reply query(Context at, Request query) {
         if (!query.hasRehearse()) {
-            return Answer.newBuilder()
+            return Reply.newBuilder()
                     .setRefused("a command was sent as a query")
                     .build();
         }
         Rehearse batch = query.getRehearse();
         CertifiedDatabase certified = database().certified();
         if (certified == null || (batch.getKnowsFormat2() && !batch.getReadOnly() && certified.isNew())) {
-            return Answer.newBuilder().setUpgraded(certified == null).build();
+            return Reply.newBuilder().setUpgraded(certified == null).build();
         }
         try {
             return certified.rehearse(store().slot(), batch);
@@ -346,7 +347,7 @@ public final class SqlStateMachine
     }
 
     private IllegalStateException broken(SQLException e) {
-        broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.says(e)
+        broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.message(e)
                 + ". None of its changes were committed. " + files.advice(e);
         return new IllegalStateException(broken, e);
     }

@@ -2,13 +2,13 @@ package dev.multipaxos.sql.machine;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.sql.effects.EffectApplier;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.sql.store.Threads;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

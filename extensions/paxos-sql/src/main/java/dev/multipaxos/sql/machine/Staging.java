@@ -5,11 +5,11 @@ import dev.multipaxos.sql.effects.EffectApplier;
 import dev.multipaxos.sql.leader.BackgroundApply;
 import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.leader.Step;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.ApplyReport;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.store.CrashPoints;
@@ -43,7 +43,7 @@ final class Staging implements BackgroundApply {
     private volatile long slowNanos = Long.MAX_VALUE;
     private volatile long abandonedNanos = Long.MAX_VALUE;
     private volatile @Nullable SpeculativeApply attempt; // the latest one; null if no chunks are staged
-    private volatile @Nullable ServiceLink<Request, Answer> link; // null until the node is running
+    private volatile @Nullable ServiceLink<Request, Reply> link; // null until the node is running
     private volatile boolean hasChunks;
     private volatile long activeNanos; // when the staged batch last made progress
 
@@ -61,7 +61,7 @@ final class Staging implements BackgroundApply {
     }
 
     /** Lets this member report to the leader, once the node is running. */
-    void start(ServiceLink<Request, Answer> toNode) {
+    void start(ServiceLink<Request, Reply> toNode) {
         link = toNode;
     }
 
@@ -113,7 +113,7 @@ final class Staging implements BackgroundApply {
 
     /** Tells the leader periodically that this follower is busy, and once when it no longer is. It does not block. */
     private void report(SpeculativeApply of, boolean wasBusy) {
-        ServiceLink<Request, Answer> node = link;
+        ServiceLink<Request, Reply> node = link;
         boolean ended = of.hasEnded();
         boolean busy = of.isWorking();
         if (node != null && (busy || wasBusy) && !node.isLeader()) {

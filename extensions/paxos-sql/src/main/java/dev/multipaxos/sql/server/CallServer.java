@@ -5,11 +5,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.leader.Step;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("CollectionUndefinedEquality") // A connection is identified by the identity of its future.
 final class CallServer implements AutoCloseable {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long TIMEOUT_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long KEEP_LARGE_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int PART_BYTES = 512 << 10;
@@ -73,21 +73,21 @@ final class CallServer implements AutoCloseable {
 
     private final long id = new SecureRandom().nextLong() | 1;
     private final Handler handler;
-    private final ServiceLink<Request, Answer> link;
+    private final ServiceLink<Request, Reply> link;
     private final Map<Long, Caller> callers = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<Void>> watchedConnections = ConcurrentHashMap.newKeySet();
     private final AtomicLong uploadBytes = new AtomicLong();
-    private final Thread sweeper = new Thread(this::sweep, "paxos-sql-calls");
+    private final Thread timeoutThread = new Thread(this::checkTimeouts, "paxos-sql-calls");
     private volatile boolean closed;
 
-    CallServer(Handler handler, ServiceLink<Request, Answer> link) {
+    CallServer(Handler handler, ServiceLink<Request, Reply> link) {
         this.handler = handler;
         this.link = link;
-        sweeper.setDaemon(true);
-        sweeper.start();
+        timeoutThread.setDaemon(true);
+        timeoutThread.start();
     }
 
-    void serve(Call call, RequestService.Responder<Answer> responder) {
+    void serve(Call call, RequestService.Responder<Reply> responder) {
         Caller known = callers.get(call.getCaller());
         boolean continues = call.getServer() == id && known != null && known.has(call.getNumber());
         if (responder.disconnected().isDone() || (!continues && !call.getAnyMember() && !link.isLeader())) {
@@ -100,8 +100,8 @@ final class CallServer implements AutoCloseable {
         }
     }
 
-    private void respond(RequestService.Responder<Answer> responder, CallResponse.Builder response) {
-        responder.respond(Answer.newBuilder().setCall(response.setServer(id)).build());
+    private void respond(RequestService.Responder<Reply> responder, CallResponse.Builder response) {
+        responder.respond(Reply.newBuilder().setCall(response.setServer(id)).build());
     }
 
     /** Wakes the sweeper when a connection closes. */
@@ -109,24 +109,24 @@ final class CallServer implements AutoCloseable {
         if (watchedConnections.add(disconnected)) {
             CompletableFuture<?> unused = disconnected.thenRun(() -> {
                 watchedConnections.remove(disconnected);
-                LockSupport.unpark(sweeper);
+                LockSupport.unpark(timeoutThread);
             });
         }
     }
 
-    private void sweep() {
+    private void checkTimeouts() {
         while (!closed) {
-            LockSupport.parkNanos(SWEEP_NANOS);
+            LockSupport.parkNanos(TIMEOUT_CHECK_NANOS);
             long nowNanos = System.nanoTime();
-            callers.values().removeIf(caller -> caller.sweep(nowNanos));
+            callers.values().removeIf(caller -> caller.checkTimeouts(nowNanos));
         }
     }
 
     @Override
     public void close() {
         closed = true;
-        LockSupport.unpark(sweeper);
-        Threads.join(sweeper);
+        LockSupport.unpark(timeoutThread);
+        Threads.join(timeoutThread);
     }
 
     private static Write abandonmentOf(Write step) {
@@ -155,14 +155,14 @@ final class CallServer implements AutoCloseable {
         private Runnable cancel = () -> {};
         private LongSupplier stalledMillis = () -> 0; // of the running call
         private @Nullable ByteString response;
-        private RequestService.@Nullable Responder<Answer> waiting;
+        private RequestService.@Nullable Responder<Reply> waiting;
         private boolean running;
 
         synchronized boolean has(long call) {
             return number == call;
         }
 
-        synchronized void serve(Call call, RequestService.Responder<Answer> responder) {
+        synchronized void serve(Call call, RequestService.Responder<Reply> responder) {
             CompletableFuture<Void> connection = responder.disconnected();
             if (!connections.contains(connection)) {
                 connections.removeIf(CompletableFuture::isDone);
@@ -215,7 +215,7 @@ final class CallServer implements AutoCloseable {
             cancel = () -> {};
         }
 
-        private void receive(Call call, RequestService.Responder<Answer> responder) {
+        private void receive(Call call, RequestService.Responder<Reply> responder) {
             String refusal = call.getWrite() && upload.isEmpty() ? responder.writeRefusal() : null;
             boolean isLast = upload.size() + call.getData().size() >= call.getRequestBytes();
             upload = upload.concat(call.getData());
@@ -300,7 +300,7 @@ final class CallServer implements AutoCloseable {
             }
         }
 
-        private void deliver(RequestService.Responder<Answer> responder, ByteString done, int offset) {
+        private void deliver(RequestService.Responder<Reply> responder, ByteString done, int offset) {
             int from = Math.max(0, Math.min(offset, done.size()));
             long nowNanos = System.nanoTime();
             if (from > 0 && from == deliveredTo) {
@@ -349,7 +349,7 @@ final class CallServer implements AutoCloseable {
         }
 
         /** Responds to an overdue poll, frees idle resources, and returns whether this caller can be removed. */
-        synchronized boolean sweep(long nowNanos) {
+        synchronized boolean checkTimeouts(long nowNanos) {
             boolean isCommitting = running && kind == Kind.COMMIT; // A commit that has arrived runs to its end.
             if (!isCommitting && !connections.isEmpty() && connections.stream().allMatch(CompletableFuture::isDone)) {
                 onGone();

@@ -1,13 +1,13 @@
 package dev.multipaxos.sql.server;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteChannel;
+import dev.multipaxos.util.RetryGuard;
 
 /**
  * The channel of a session in a member. While a full disk keeps the member from following the log, reads that need the

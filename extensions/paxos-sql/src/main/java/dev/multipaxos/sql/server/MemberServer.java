@@ -2,13 +2,11 @@ package dev.multipaxos.sql.server;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.leader.Step;
 import dev.multipaxos.sql.leader.Timeouts;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
@@ -16,6 +14,7 @@ import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
 import dev.multipaxos.sql.proto.SqlProto.Rehearsed;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Row;
@@ -27,6 +26,7 @@ import dev.multipaxos.sql.session.RetryTimer;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -117,7 +117,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     }
 
     /** Handles a call. Apply thread only. */
-    public void serve(Call call, RequestService.Responder<Answer> responder) {
+    public void serve(Call call, RequestService.Responder<Reply> responder) {
         calls.serve(call, responder);
     }
 
@@ -127,20 +127,20 @@ public final class MemberServer implements Endpoint, AutoCloseable {
      * the client proposes that command exactly once. This method therefore does not propose the transaction's batch,
      * but returns it for the client to propose. Apply thread only.
      */
-    public void serve(Rehearse request, RequestService.Responder<Answer> responder) {
+    public void serve(Rehearse request, RequestService.Responder<Reply> responder) {
         if (request.getReadOnly()) {
             Readers.Opening opening = new Readers.Opening();
             Readers.Reader reader = opening.by(database.readers());
             pool.execute(() -> {
                 try (opening) {
-                    responder.respond(answer(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
+                    responder.respond(toAnswer(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
                 }
             });
             return;
         }
         String refusal = responder.writeRefusal();
         if (refusal != null) {
-            responder.respond(answer(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
+            responder.respond(toAnswer(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
             return;
         }
         Write.Builder write = Write.newBuilder()
@@ -155,7 +155,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         sequencer.submit(step, false);
         CompletableFuture<?> unused = step.response().thenAccept(response -> {
             if (response.getStatus() == Response.Status.OK) {
-                responder.respond(answer(response, step.batch()));
+                responder.respond(toAnswer(response, step.batch()));
             } else {
                 responder.redirect();
             }
@@ -198,12 +198,12 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         return all.build();
     }
 
-    private static Answer answer(Response response, @Nullable Batch toPropose) {
+    private static Reply toAnswer(Response response, @Nullable Batch toPropose) {
         if (response.hasFailure()) {
-            return Answer.newBuilder().setFailure(response.getFailure()).build();
+            return Reply.newBuilder().setFailure(response.getFailure()).build();
         }
         Rehearsed.Builder rehearsed = Rehearsed.newBuilder().addAllResults(response.getResultsList());
-        return Answer.newBuilder()
+        return Reply.newBuilder()
                 .setRehearsed(
                         toPropose == null
                                 ? rehearsed

@@ -1,9 +1,9 @@
 package dev.multipaxos.sql.session;
 
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 
 /** Executes requests for sessions: in this process if it is a member, and otherwise over the network. */

@@ -12,9 +12,9 @@ public final class Futures {
      * Waits for a future, and throws its failure unwrapped. The wait needs no timeout, because the future completes by
      * its call's deadline.
      */
-    public static <T extends @Nullable Object> T await(CompletableFuture<T> answer) {
+    public static <T extends @Nullable Object> T await(CompletableFuture<T> future) {
         try {
-            return answer.join();
+            return future.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;

@@ -1,13 +1,13 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class LeaderTransaction {
     private final Sessions.Caller caller;
     private final Endpoint.Channel channel;
-    private final AnsweredStatements answered;
+    private final FamiliarStatements familiar;
     private final Write first;
     private final History history;
     private final Duration retryTimeout;
@@ -43,7 +43,7 @@ final class LeaderTransaction {
     LeaderTransaction(Sessions.Caller caller, Write.Builder first, History history, Duration retryTimeout) {
         this.caller = caller;
         this.channel = caller.channel;
-        this.answered = caller.answered;
+        this.familiar = caller.familiar;
         this.first = first.setCaller(caller.id)
                 .setTransaction(++caller.lastTransaction)
                 .build();
@@ -82,7 +82,7 @@ final class LeaderTransaction {
                 && statements.stream()
                         .allMatch(one -> ParsedStatement.of(one.getSql()).kind() == ParsedStatement.Kind.QUERY);
         Response response = send(statements, end);
-        answered.addAll(statements.subList(0, Math.min(statements.size(), response.getResultsCount())));
+        familiar.addAll(statements.subList(0, Math.min(statements.size(), response.getResultsCount())));
         boolean violates = end == Write.End.COMMIT && response.getFailure().getKind() == Failure.Kind.CONSTRAINT;
         open = (end == Write.End.NONE || violates) && !response.getFailure().getRolledBack();
         history.replayed(response.getReplayedRowidsList());
@@ -112,7 +112,7 @@ final class LeaderTransaction {
         boolean uncertain = false; // whether an earlier attempt may have committed, or may still commit
         RetryTimer timer = RetryTimer.of(retryTimeout, statements);
         // Every member asks for a migration when it starts, so ending the retries would protect none of them.
-        RetryGuard guard = first.hasMigration() ? RetryGuard.lenient() : answered.guard(statements);
+        RetryGuard guard = first.hasMigration() ? RetryGuard.lenient() : familiar.guard(statements);
         do {
             Write write;
             if (guard.hasFailed()) {
@@ -148,13 +148,13 @@ final class LeaderTransaction {
                 } else if (!commits && guard.hasFailed()) {
                     throw guard.failure(); // Any other exception would invite a retry.
                 }
-                throw unanswered(commits && (uncertain || e.mayHaveBeenApplied()), e);
+                throw noResponse(commits && (uncertain || e.mayHaveBeenApplied()), e);
             }
             if (response.getStatus() == Response.Status.OK) {
                 if (uncertain && response.getBatch() == 0) {
                     // Only a receipt (the response stored for retries) shows whether an earlier attempt has committed.
                     // This response has no batch number and thus no receipt, so the outcome is unknown.
-                    throw unanswered(
+                    throw noResponse(
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));
                 }
@@ -169,10 +169,10 @@ final class LeaderTransaction {
             staysOnMember = false;
             steps = 0;
         } while (timer.awaitRetry());
-        throw unanswered(uncertain, timer.expired());
+        throw noResponse(uncertain, timer.expired());
     }
 
-    private static PaxosException unanswered(boolean mayHaveCommitted, PaxosException cause) {
+    private static PaxosException noResponse(boolean mayHaveCommitted, PaxosException cause) {
         if (mayHaveCommitted == cause.mayHaveBeenApplied()) {
             return cause;
         } else if (cause instanceof PaxosException.NodeStopped) {

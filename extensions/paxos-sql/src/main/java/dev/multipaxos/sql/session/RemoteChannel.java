@@ -4,18 +4,18 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.util.RetryGuard;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -40,7 +40,7 @@ public final class RemoteChannel implements Endpoint.Channel {
 
     /** The connection to the leader, which all callers of a process share. */
     public static final class Link {
-        private final Function<Request, CompletableFuture<Answer>> send;
+        private final Function<Request, CompletableFuture<Reply>> send;
         private volatile long server; // the id of the member that has responded last; 0 before the first response
         private final PartSize parts = new PartSize(PART_BYTES);
 
@@ -50,11 +50,11 @@ public final class RemoteChannel implements Endpoint.Channel {
          * @param send delivers a request at least once. It fails with {@link IllegalArgumentException} or {@link
          *     PaxosException.NotExecuted} if the request is too large
          */
-        public Link(Function<Request, CompletableFuture<Answer>> send) {
+        public Link(Function<Request, CompletableFuture<Reply>> send) {
             this.send = send;
         }
 
-        private CompletableFuture<Answer> send(Call.Builder call, RetryGuard guard, Place place) {
+        private CompletableFuture<Reply> send(Call.Builder call, RetryGuard guard, Place place) {
             Request request = Request.newBuilder().setCall(call).build();
             return guard.appliedTo(() -> place.pin.appliedTo(() -> send.apply(request)));
         }

@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.time.Duration;
@@ -12,7 +12,7 @@ public final class RemoteEndpoint implements Endpoint {
     private final Duration retryTimeout;
 
     /** Creates an endpoint. The caller closes the client. */
-    public RemoteEndpoint(PaxosClient<Request, Answer> client) {
+    public RemoteEndpoint(PaxosClient<Request, Reply> client) {
         // Send every call as a LOCAL read: the member itself waits for the consistency that the enclosed query needs.
         link = new RemoteChannel.Link(request -> client.read(Consistency.LOCAL, request));
         retryTimeout = client.defaultDeadline();

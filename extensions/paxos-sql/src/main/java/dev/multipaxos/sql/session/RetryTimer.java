@@ -1,10 +1,10 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.util.Backoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -105,8 +105,8 @@ public final class RetryTimer {
     }
 
     /** Waits like {@link #await(CompletableFuture, Runnable, LongSupplier)}, for a future that reports no progress. */
-    public <T> T await(CompletableFuture<T> answer, Runnable cancel) {
-        return await(answer, cancel, () -> Long.MAX_VALUE);
+    public <T> T await(CompletableFuture<T> future, Runnable cancel) {
+        return await(future, cancel, () -> Long.MAX_VALUE);
     }
 
     /**
@@ -118,15 +118,15 @@ public final class RetryTimer {
      * @throws PaxosException.Unavailable if the timeout passes. The caller must decide whether the request may have
      *     taken effect
      */
-    public <T> T await(CompletableFuture<T> answer, Runnable cancel, LongSupplier stalledMillis) {
+    public <T> T await(CompletableFuture<T> future, Runnable cancel, LongSupplier stalledMillis) {
         boolean interrupted = false;
         try {
             onProgress(stalledMillis.getAsLong());
             while (true) {
                 try {
-                    return answer.get(POLL_NANOS, TimeUnit.NANOSECONDS);
+                    return future.get(POLL_NANOS, TimeUnit.NANOSECONDS);
                 } catch (ExecutionException e) {
-                    return Futures.await(answer);
+                    return Futures.await(future);
                 } catch (InterruptedException e) {
                     interrupted = true;
                     cancel.run();

@@ -303,12 +303,12 @@ public final class Session implements AutoCloseable {
         if (transaction != null) {
             throw new IllegalStateException("a migration cannot begin within a transaction");
         }
-        Transaction begun = new Transaction(false, settings());
-        begun.used = true;
-        begun.onLeader = new LeaderTransaction(
-                caller, firstStep(settings()).setMigration(migration), begun.history, retryTimeout);
-        begun.onLeader.step(List.of(), Write.End.NONE);
-        transaction = begun;
+        Transaction started = new Transaction(false, settings());
+        started.used = true;
+        started.onLeader = new LeaderTransaction(
+                caller, firstStep(settings()).setMigration(migration), started.history, retryTimeout);
+        started.onLeader.step(List.of(), Write.End.NONE);
+        transaction = started;
     }
 
     private ParsedStatement parse(Statement statement) {

@@ -17,7 +17,7 @@ public final class Sessions {
     static final class Caller {
         final long id = RANDOM.nextLong() | 1;
         final Endpoint.Channel channel;
-        final AnsweredStatements answered; // shared by all callers
+        final FamiliarStatements familiar; // shared by all callers
         final OpeningQueries openingQueries; // shared by all callers
         long lastTransaction;
         long lastCursor;
@@ -25,9 +25,9 @@ public final class Sessions {
         /** The id of the application's thread that waits for the current call; 0 if it makes the call itself. */
         long waitingThreadId;
 
-        Caller(Endpoint endpoint, AnsweredStatements answered, OpeningQueries openingQueries) {
+        Caller(Endpoint endpoint, FamiliarStatements familiar, OpeningQueries openingQueries) {
             this.openingQueries = openingQueries;
-            this.answered = answered;
+            this.familiar = familiar;
             channel = endpoint.open(id);
         }
 
@@ -41,7 +41,7 @@ public final class Sessions {
     }
 
     private final Endpoint endpoint;
-    private final AnsweredStatements answered = new AnsweredStatements();
+    private final FamiliarStatements familiar = new FamiliarStatements();
     private final OpeningQueries openingQueries = new OpeningQueries();
     private final Deque<Caller> idle = new ConcurrentLinkedDeque<>();
 
@@ -52,7 +52,7 @@ public final class Sessions {
     /** {@return a new session in auto-commit mode} This method does not contact the cluster. */
     public Session open() {
         Caller pooled = idle.pollFirst();
-        Caller caller = pooled != null ? pooled : new Caller(endpoint, answered, openingQueries);
+        Caller caller = pooled != null ? pooled : new Caller(endpoint, familiar, openingQueries);
         caller.waitingThreadId = 0;
         return new Session(caller, endpoint.retryTimeout(), () -> idle.addFirst(caller));
     }

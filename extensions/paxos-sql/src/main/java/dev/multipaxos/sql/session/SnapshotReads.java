@@ -2,12 +2,12 @@ package dev.multipaxos.sql.session;
 
 import com.google.protobuf.MessageLite;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SnapshotReads {
     /** Runs a query on a snapshot of its own. */
     Cursor query(Read.Builder read) {
         RetryTimer timer = RetryTimer.of(retryTimeout, List.of(read.getStatement()));
-        RetryGuard guard = caller.answered.guard(List.of(read.getStatement()));
+        RetryGuard guard = caller.familiar.guard(List.of(read.getStatement()));
         do {
             Response response = send(read, guard, timer);
             if (response.getStatus() == Response.Status.OK) {
@@ -48,7 +48,7 @@ final class SnapshotReads {
      */
     Cursor query(Read.Builder read, History history) {
         RetryTimer timer = RetryTimer.of(retryTimeout, List.of(read.getStatement()));
-        RetryGuard guard = caller.answered.guard(List.of(read.getStatement()));
+        RetryGuard guard = caller.familiar.guard(List.of(read.getStatement()));
         do {
             if (hasSnapshot || replay(read.build(), history, guard, timer)) {
                 Response response = sendInSnapshot(read, guard, timer);
@@ -95,7 +95,7 @@ final class SnapshotReads {
         Read request = read.setCursor(++caller.lastCursor).build();
         Response response = timer.attempt(() -> caller.channel.read(request, guard));
         if (response.getStatus() == Response.Status.OK) {
-            caller.answered.addAll(List.of(read.getStatement()));
+            caller.familiar.addAll(List.of(read.getStatement()));
         }
         return response;
     }

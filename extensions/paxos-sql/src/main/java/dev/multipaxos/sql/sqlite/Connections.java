@@ -143,7 +143,7 @@ public final class Connections {
      * local to one member.
      */
     public static boolean isDeterministic(SQLException failure) {
-        return isStatementError(failure) && LOCAL_ERRORS.stream().noneMatch(says(failure)::startsWith);
+        return isStatementError(failure) && LOCAL_ERRORS.stream().noneMatch(message(failure)::startsWith);
     }
 
     /** {@return whether SQLite rejected the statement or its values, as it does on all members with the same build} */
@@ -172,21 +172,21 @@ public final class Connections {
 
     /** {@return whether ROLLBACK failed because SQLite had rolled the transaction back after an earlier error} */
     public static boolean isRolledBackAlready(SQLException failure) {
-        return says(failure).contains("no transaction is active");
+        return message(failure).contains("no transaction is active");
     }
 
     private static int primaryCode(SQLException failure) {
         return failure instanceof SQLiteException of ? of.getResultCode().code & 0xff : failure.getErrorCode() & 0xff;
     }
 
-    /** {@return a shortened form of {@link #says}} SQLite quotes values of any length in some messages. */
-    public static String saysBriefly(SQLException failure) {
-        String message = says(failure);
+    /** {@return a shortened form of {@link #message}} SQLite quotes values of any length in some messages. */
+    public static String briefMessage(SQLException failure) {
+        String message = message(failure);
         return message.length() > MESSAGE_CHARS ? message.substring(0, MESSAGE_CHARS) + "…" : message;
     }
 
     /** {@return SQLite's error message, without the name of the error code} */
-    public static String says(SQLException failure) {
+    public static String message(SQLException failure) {
         String message = String.valueOf(failure.getMessage());
         int open = message.indexOf(" (");
         boolean wrapped = message.startsWith("[SQLITE_") && open > 0 && message.endsWith(")");

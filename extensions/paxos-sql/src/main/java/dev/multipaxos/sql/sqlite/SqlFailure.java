@@ -60,7 +60,7 @@ public final class SqlFailure extends RuntimeException {
         return new SqlFailure(
                 Failure.newBuilder()
                         .setKind(kind)
-                        .setMessage(Connections.saysBriefly(error) + " (" + SqlText.shown(sql) + ")")
+                        .setMessage(Connections.briefMessage(error) + " (" + SqlText.shown(sql) + ")")
                         .setCode(error instanceof SQLiteException known ? known.getResultCode().code : 0)
                         .build(),
                 List.of());

@@ -42,7 +42,7 @@ public final class TemporaryFiles implements AutoCloseable {
         } catch (SQLException e) {
             OPEN.remove(files);
             throw new IOException(
-                    "SQLite cannot use " + directory + " for temporary files: " + Connections.says(e)
+                    "SQLite cannot use " + directory + " for temporary files: " + Connections.message(e)
                             + ". Check the directory's permissions",
                     e);
         }

@@ -159,7 +159,7 @@ public final class Checkpoints {
         try {
             long slot = committed;
             if (slot != durable) {
-                WalFile.force(file);
+                WalFile.sync(file);
                 crashPoints.reached("the log is forced");
                 durable = slot;
             }
@@ -257,9 +257,9 @@ public final class Checkpoints {
      */
     private void handle(SQLException e) {
         if (Connections.isDiskError(e) || Connections.isCorruption(e)) {
-            fail(Connections.says(e), e);
+            fail(Connections.message(e), e);
         } else {
-            warn(Connections.says(e));
+            warn(Connections.message(e));
         }
     }
 

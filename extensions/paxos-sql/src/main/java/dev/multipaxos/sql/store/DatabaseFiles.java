@@ -1,9 +1,9 @@
 package dev.multipaxos.sql.store;
 
-import dev.multipaxos.util.Directories;
-import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.channels.FileChannel;
@@ -58,7 +58,7 @@ public final class DatabaseFiles {
         if (parent != null && !Files.isDirectory(path)) {
             createDurably(parent);
             OwnerOnly.createDirectories(path);
-            forceDirectory(parent);
+            syncDirectory(parent);
             crashPoints.reached("a new directory is forced");
         }
     }
@@ -186,13 +186,13 @@ public final class DatabaseFiles {
 
     /** Does the part of {@link #become} whose failure leaves the current database in place. */
     public void prepare(Path file) throws IOException {
-        force(file);
-        forceDirectory(directory);
+        sync(file);
+        syncDirectory(directory);
         crashPoints.reached("the new file is forced");
         Path next = directory.resolve(NEXT);
         Files.deleteIfExists(next);
         Files.writeString(create(next), file.getFileName() + "\n");
-        force(next);
+        sync(next);
         crashPoints.reached("the new name is forced");
     }
 
@@ -200,7 +200,7 @@ public final class DatabaseFiles {
     public void commit() throws IOException {
         Files.move(directory.resolve(NEXT), directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
         crashPoints.reached("the new file counts");
-        forceDirectory(directory);
+        syncDirectory(directory);
     }
 
     /** Removes the superseded files. Called once no new connection will open them. */
@@ -212,11 +212,11 @@ public final class DatabaseFiles {
      * Syncs a file. Only a failure of fsync itself is a {@link SyncFailedException}. On macOS, the JDK uses {@code
      * F_FULLFSYNC}. The call releases this process's locks on the file, so two connections must not share it.
      */
-    public static void force(Path file) throws IOException {
-        force(file, StandardOpenOption.WRITE);
+    public static void sync(Path file) throws IOException {
+        sync(file, StandardOpenOption.WRITE);
     }
 
-    private static void force(Path path, StandardOpenOption mode) throws IOException {
+    private static void sync(Path path, StandardOpenOption mode) throws IOException {
         try (FileChannel channel = FileChannel.open(path, mode)) {
             try {
                 channel.force(true);
@@ -228,11 +228,11 @@ public final class DatabaseFiles {
         }
     }
 
-    static void forceDirectory(@Nullable Path directory) throws IOException {
+    static void syncDirectory(@Nullable Path directory) throws IOException {
         if (directory == null || System.getProperty("os.name", "").startsWith("Windows")) {
             return; // Windows cannot open directories, and syncs their entries itself.
         }
-        force(directory, StandardOpenOption.READ);
+        sync(directory, StandardOpenOption.READ);
     }
 
     /**

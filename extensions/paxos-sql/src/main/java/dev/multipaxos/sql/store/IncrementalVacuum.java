@@ -44,9 +44,9 @@ public final class IncrementalVacuum {
      */
     public long step(StatementCache writer, Path file) throws SQLException {
         long affordable = Math.max(PAGES_MIN, file.toFile().getUsableSpace() / MOVE_BYTES);
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         writer.runOnce("PRAGMA incremental_vacuum(" + Math.min(pages, affordable) + ")");
-        boolean slow = System.nanoTime() - begunNanos > STEP_NANOS;
+        boolean slow = System.nanoTime() - startNanos > STEP_NANOS;
         long left = freePages(writer.connection()).returnable();
         if (slow) {
             pages = Math.max(PAGES_MIN, pages / 2);

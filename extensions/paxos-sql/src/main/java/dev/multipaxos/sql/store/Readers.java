@@ -70,25 +70,25 @@ public final class Readers {
             if (reader != null) {
                 reader.close();
             }
-            Reader begun;
+            Reader started;
             try {
-                begun = readers.begin();
+                started = readers.begin();
             } catch (SQLException e) {
-                throw new SqlFailure(Failure.Kind.FAILED, "cannot begin a read: " + Connections.says(e));
+                throw new SqlFailure(Failure.Kind.FAILED, "cannot begin a read: " + Connections.message(e));
             }
-            reader = begun;
+            reader = started;
             if (closed) {
-                begun.close();
+                started.close();
             }
-            return begun;
+            return started;
         }
 
         /** {@return the message for a failed read} */
-        public synchronized String says(SQLException failure) {
+        public synchronized String errorMessage(SQLException failure) {
             return reader != null && reader.connection.isEnded()
                     ? "the reader was closed, because the database was closed or the reader was idle"
                             + " for ten minutes"
-                    : Connections.says(failure);
+                    : Connections.message(failure);
         }
 
         @Override

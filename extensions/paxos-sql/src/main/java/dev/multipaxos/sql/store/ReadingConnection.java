@@ -40,13 +40,13 @@ import org.sqlite.jdbc4.JDBC4Statement;
  */
 public final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
-    private static final int SWEPT_AT = 256;
+    private static final int PRUNE_AT_MIN = 256;
     private static final Pattern QUERY =
             Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final @Nullable List<Statement> lent = new ArrayList<>(); // guarded by itself; null during super(...)
-    private int sweptAt = SWEPT_AT;
+    private int pruneAt = PRUNE_AT_MIN;
     private final PreparedStatement slot;
     private final List<Object> initialDriverSettings;
     private volatile boolean altered; // whether a user may have changed a setting
@@ -279,13 +279,13 @@ public final class ReadingConnection extends JDBC4Connection {
     private <S extends Statement> S noted(S statement) throws SQLException {
         if (lent != null) {
             synchronized (lent) {
-                if (lent.size() >= sweptAt) {
+                if (lent.size() >= pruneAt) {
                     for (Iterator<Statement> all = lent.iterator(); all.hasNext(); ) {
                         if (all.next().isClosed()) {
                             all.remove();
                         }
                     }
-                    sweptAt = 2 * lent.size() + SWEPT_AT;
+                    pruneAt = 2 * lent.size() + PRUNE_AT_MIN;
                 }
                 lent.add(statement);
             }

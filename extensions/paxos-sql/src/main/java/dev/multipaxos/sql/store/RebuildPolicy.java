@@ -59,12 +59,12 @@ public final class RebuildPolicy {
                 && nowNanos - retryAtNanos >= 0;
     }
 
-    public void measured(PageUsage measured, long begunNanos, long nowNanos) {
+    public void measured(PageUsage measured, long startNanos, long nowNanos) {
         usage = measured;
         changedBytes = 0;
         peakBytes = Math.max(peakBytes, measured.neededBytes());
         residualRatio = Math.max(1, Math.min(residualRatio, measured.ratio()));
-        measureAtNanos = nowNanos + Math.max(MEASURE_NANOS_MIN, 20 * (nowNanos - begunNanos));
+        measureAtNanos = nowNanos + Math.max(MEASURE_NANOS_MIN, 20 * (nowNanos - startNanos));
     }
 
     /** {@return the measurement that calls for a rebuild now; null if there is none} */
@@ -81,12 +81,12 @@ public final class RebuildPolicy {
     }
 
     /** Records a rebuild of a file, and the size that its copy had before any later writes. */
-    public void rebuilt(PageUsage before, long copyBytes, long begunNanos, long nowNanos) {
+    public void rebuilt(PageUsage before, long copyBytes, long startNanos, long nowNanos) {
         usage = null;
         peakBytes = before.neededBytes();
         residualRatio = copyBytes > 0.9 * (double) before.bytes() ? (double) copyBytes / before.neededBytes() : 1;
         retryDelayNanos = 0;
-        growthAtNanos = nowNanos + Math.max(GROWTH_NANOS_MIN, 100 * (nowNanos - begunNanos));
+        growthAtNanos = nowNanos + Math.max(GROWTH_NANOS_MIN, 100 * (nowNanos - startNanos));
     }
 
     /** Records that an attempt was given up, because a snapshot or a large transaction has outdated it. */
@@ -95,9 +95,9 @@ public final class RebuildPolicy {
     }
 
     /** Records a failed attempt. Each further failure doubles the delay. */
-    public void failed(long begunNanos, long nowNanos) {
+    public void failed(long startNanos, long nowNanos) {
         usage = null;
-        long leastNanos = Math.max(RETRY_NANOS_MIN, nowNanos - begunNanos);
+        long leastNanos = Math.max(RETRY_NANOS_MIN, nowNanos - startNanos);
         retryDelayNanos = Math.min(RETRY_NANOS_MAX, Math.max(leastNanos, 2 * retryDelayNanos));
         retryAtNanos = nowNanos + retryDelayNanos;
     }

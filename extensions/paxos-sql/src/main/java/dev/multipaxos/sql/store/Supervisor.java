@@ -61,6 +61,6 @@ public final class Supervisor {
         if (failure != null) {
             return String.valueOf(failure.getMessage());
         }
-        return thrown instanceof SQLException error ? Connections.saysBriefly(error) : thrown.toString();
+        return thrown instanceof SQLException error ? Connections.briefMessage(error) : thrown.toString();
     }
 }

@@ -30,9 +30,9 @@ public final class WalFile {
      * @throws SyncFailedException if fsync failed
      * @throws IOException if the file cannot be opened
      */
-    static void force(Path database) throws IOException {
-        DatabaseFiles.force(of(database));
-        DatabaseFiles.forceDirectory(database.toAbsolutePath().getParent());
+    static void sync(Path database) throws IOException {
+        DatabaseFiles.sync(of(database));
+        DatabaseFiles.syncDirectory(database.toAbsolutePath().getParent());
     }
 
     /**

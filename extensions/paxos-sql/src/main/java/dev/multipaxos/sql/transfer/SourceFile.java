@@ -138,8 +138,8 @@ final class SourceFile implements CopySource, AutoCloseable {
                     e);
         }
         return Connections.isCorruption(e)
-                ? corrupt(Connections.saysBriefly(e), e)
-                : new IOException(file + " cannot be read: " + Connections.saysBriefly(e), e);
+                ? corrupt(Connections.briefMessage(e), e)
+                : new IOException(file + " cannot be read: " + Connections.briefMessage(e), e);
     }
 
     private IOException corrupt(String finding, @Nullable SQLException cause) {

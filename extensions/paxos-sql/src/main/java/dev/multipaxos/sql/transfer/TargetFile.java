@@ -59,18 +59,18 @@ final class TargetFile implements CopyTarget {
             } catch (SQLException e) {
                 throw unwritable(file, e);
             }
-            force(partial, StandardOpenOption.WRITE);
+            sync(partial, StandardOpenOption.WRITE);
             checkNew(file);
             Files.move(partial, file);
             if (!System.getProperty("os.name", "").startsWith("Windows")) { // Windows cannot open directories.
-                force(directory, StandardOpenOption.READ);
+                sync(directory, StandardOpenOption.READ);
             }
         } finally {
             Files.deleteIfExists(partial);
         }
     }
 
-    private static void force(Path path, StandardOpenOption mode) throws IOException {
+    private static void sync(Path path, StandardOpenOption mode) throws IOException {
         try (FileChannel channel = FileChannel.open(path, mode)) {
             channel.force(true);
         }
@@ -91,6 +91,6 @@ final class TargetFile implements CopyTarget {
     }
 
     private static IOException unwritable(Path file, SQLException e) {
-        return new IOException(file + " cannot be written: " + Connections.saysBriefly(e), e);
+        return new IOException(file + " cannot be written: " + Connections.briefMessage(e), e);
     }
 }

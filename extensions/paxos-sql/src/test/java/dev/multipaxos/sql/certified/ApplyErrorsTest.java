@@ -3,9 +3,9 @@ package dev.multipaxos.sql.certified;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.LocalMember;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -48,7 +48,7 @@ class ApplyErrorsTest {
         return Objects.requireNonNull(member.rehearse(run -> run.update(sql)).commit());
     }
 
-    private Answer apply(Commit commit) {
+    private Reply apply(Commit commit) {
         log.add(List.of(Request.newBuilder().setCommit(commit).build()));
         return member.catchUp().get(0);
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.sql.LocalMember;
 import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class CertificationTest {
         member.close();
     }
 
-    private Answer execute(Rehearsed<?> rehearsed) {
+    private Reply execute(Rehearsed<?> rehearsed) {
         log.add(List.of(Request.newBuilder().setCommit(rehearsed.commit()).build()));
         return member.catchUp().get(0);
     }
@@ -89,7 +89,7 @@ class CertificationTest {
 
     @Test
     void a_row_that_moved_to_another_key_may_change_again_in_the_same_transaction() {
-        Answer answer = member.transactInFormat1(sql -> sql.update("UPDATE t SET id = id + 10")
+        Reply answer = member.transactInFormat1(sql -> sql.update("UPDATE t SET id = id + 10")
                 + sql.update("UPDATE t SET v = v + 10")
                 + sql.update("INSERT INTO t VALUES(1, 0)")
                 + sql.update("UPDATE t SET v = 5 WHERE id = 1"));
@@ -152,7 +152,7 @@ class CertificationTest {
                 .setMigrate(member.migrationInFormat1("2", "CREATE TABLE a(id INTEGER PRIMARY KEY)"))
                 .build();
         log.add(List.of(twice, twice));
-        List<Answer> answers = member.catchUp();
+        List<Reply> answers = member.catchUp();
         assertThat(answers.get(0).hasCommitted()).isTrue();
         assertThat(answers.get(1).getDone().getId()).isEqualTo("2");
     }

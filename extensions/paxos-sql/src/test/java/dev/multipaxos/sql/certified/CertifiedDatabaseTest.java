@@ -3,7 +3,7 @@ package dev.multipaxos.sql.certified;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.LocalMember;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class CertifiedDatabaseTest {
         try (LocalMember member = new LocalMember(directory, log)) {
             assertThat(member.isLost()).isTrue();
             assertThat(member.migrateInFormat1("1", ACCOUNTS).getCommitted()).isEqualTo(1);
-            Answer answer = member.transactInFormat1(sql -> sql.update(
+            Reply answer = member.transactInFormat1(sql -> sql.update(
                     "INSERT INTO account VALUES(1, 100, ?), (2, 50, ?), (3, 0, NULL)",
                     "it's Zoë's \uD83D\uDE00\0;--",
                     ""));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.sql.LocalMember;
 import dev.multipaxos.sql.SqlException;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ class OldMigrationsTest {
     void a_replayed_check_is_rolled_back_when_a_later_statement_fails() throws Exception {
         createOffer("1980-01-01");
         byte[] before = member.dump();
-        Answer answer = member.migrateInFormat1(
+        Reply answer = member.migrateInFormat1(
                 "2",
                 "ALTER TABLE offer ADD CHECK(ends > datetime('now'))",
                 "CREATE UNIQUE INDEX one_row ON offer(id > 0)");

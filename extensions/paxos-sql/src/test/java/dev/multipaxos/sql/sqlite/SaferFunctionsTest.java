@@ -31,7 +31,7 @@ class SaferFunctionsTest {
             rows.next();
             return rows.getString(1);
         } catch (SQLException e) {
-            return Connections.says(e);
+            return Connections.message(e);
         }
     }
 

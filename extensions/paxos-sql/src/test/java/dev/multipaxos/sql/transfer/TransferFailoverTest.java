@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.machine.SqlCodec;
-import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
@@ -16,6 +15,7 @@ import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.util.RetryGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +100,7 @@ class TransferFailoverTest {
         List<String> addresses = Ports.freeAddresses(3);
         Membership membership =
                 Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
-        try (PaxosClient<Request, Answer> client = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS)
+        try (PaxosClient<Request, Reply> client = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS)
                 .servers(addresses.toArray(String[]::new))
                 .start()) {
             for (int id = 1; id <= 3; id++) {

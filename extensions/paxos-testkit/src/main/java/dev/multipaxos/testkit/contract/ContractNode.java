@@ -36,18 +36,18 @@ final class ContractNode implements Receiver {
     static final String CLIENT = "frame of client";
     static final String CLIENT_CLOSED = "client closed";
     static final String HANDSHAKE_RECEIVED = "handshake from";
-    static final String ANSWERED = "handshake response from";
+    static final String HANDSHAKE_RESPONSE = "handshake response from";
     static final String DECLINED = "rejected by";
     static final String BURST = "end of a burst";
     static final String HELLO = "handshake created for";
-    static final String ANSWER = "response to request";
-    static final String NO_ANSWER = "failure of request";
+    static final String RESPONSE = "response to request";
+    static final String REQUEST_FAILED = "failure of request";
 
     private static final Duration RESEND_AFTER = Duration.ofMillis(200);
 
     final int id;
     final Transport transport;
-    private final Duration patience;
+    private final Duration timeout;
     private final Thread caller = Thread.currentThread();
     private int port;
 
@@ -56,17 +56,17 @@ final class ContractNode implements Receiver {
     private final List<String> violations = new ArrayList<>();
     private final Map<String, Thread> inside = new HashMap<>();
     private final Set<Long> admitted = new HashSet<>();
-    private long questions;
+    private long requestCount;
     private boolean closed;
 
     private volatile IntPredicate admits = node -> true;
     private volatile Bytes declining = Bytes.EMPTY;
     private volatile CountDownLatch stall = new CountDownLatch(0);
 
-    ContractNode(int id, Transport transport, Duration patience) {
+    ContractNode(int id, Transport transport, Duration timeout) {
         this.id = id;
         this.transport = transport;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     void start(String bind, int frameBytesMax) throws Exception {
@@ -87,8 +87,8 @@ final class ContractNode implements Receiver {
     }
 
     /** Sets the response that rejected nodes receive from now on. The response must satisfy {@link #isDeclining}. */
-    void declineWith(Bytes answer) {
-        declining = answer;
+    void declineWith(Bytes response) {
+        declining = response;
     }
 
     private static boolean isDeclining(Bytes hello) {
@@ -106,14 +106,14 @@ final class ContractNode implements Receiver {
 
     /** Waits for a condition. The timeout serves only to end a failing test. */
     void await(String rule, BooleanSupplier condition) {
-        if (!becomesTrue(condition, patience)) {
+        if (!becomesTrue(condition, timeout)) {
             fail(rule + ": timed out at node " + id + "; " + last());
         }
     }
 
     /** Resends until the condition holds, because frames may be lost. */
     void awaitResending(String rule, Runnable resend, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + patience.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         do {
             resend.run();
             if (becomesTrue(condition, RESEND_AFTER)) {
@@ -144,35 +144,35 @@ final class ContractNode implements Receiver {
     }
 
     /** Sends a request to an address as a client (id 0), and returns the number under which its outcome is recorded. */
-    long ask(String address, Bytes question) {
+    long sendRequest(String address, Bytes request) {
         long number;
         synchronized (this) {
-            number = ++questions;
+            number = ++requestCount;
         }
-        transport.ask(address, handshakeFrame(0), question, new Transport.Answer() {
+        transport.ask(address, handshakeFrame(0), request, new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
-                outcome(ANSWER, number, frame);
+                outcome(RESPONSE, number, frame);
             }
 
             @Override
             public void failed(String why) {
-                outcome(NO_ANSWER, number, Bytes.utf8(why));
+                outcome(REQUEST_FAILED, number, Bytes.utf8(why));
             }
         });
         return number;
     }
 
-    private void outcome(String what, long question, Bytes frame) {
-        enter("request " + question);
-        event(what, question, frame);
-        leave("request " + question);
+    private void outcome(String what, long requestId, Bytes frame) {
+        enter("request " + requestId);
+        event(what, requestId, frame);
+        leave("request " + requestId);
     }
 
     /** Waits until a request fails, and returns the reason. */
-    String awaitFailure(String rule, long question) {
-        await(rule, () -> has(NO_ANSWER, question));
-        return frames(NO_ANSWER, question).get(0).toUtf8();
+    String awaitFailure(String rule, long requestId) {
+        await(rule, () -> has(REQUEST_FAILED, requestId));
+        return frames(REQUEST_FAILED, requestId).get(0).toUtf8();
     }
 
     // ---- recorded events
@@ -203,10 +203,10 @@ final class ContractNode implements Receiver {
 
     /** Fails if the transport has violated an invariant of the contract. */
     synchronized void assertNoViolations() {
-        for (long question = 1; question <= questions; question++) {
+        for (long requestId = 1; requestId <= requestCount; requestId++) {
             assertEquals(
                     1,
-                    count(ANSWER, question) + count(NO_ANSWER, question),
+                    count(RESPONSE, requestId) + count(REQUEST_FAILED, requestId),
                     "ask: exactly one method of the Answer is called, once, before close returns");
         }
         assertEquals(List.of(), violations, "at node " + id);
@@ -258,7 +258,7 @@ final class ContractNode implements Receiver {
             recordViolation("onHello: receives the remote address, but it was empty");
         }
         int node = Integer.parseInt(text.substring(5));
-        event(expectedPeer == 0 ? HANDSHAKE_RECEIVED : ANSWERED, node, hello);
+        event(expectedPeer == 0 ? HANDSHAKE_RECEIVED : HANDSHAKE_RESPONSE, node, hello);
         if (expectedPeer != 0 && expectedPeer != node) {
             recordViolation(
                     "onHello: the transport connected to node " + expectedPeer + ", but node " + node + " responded");

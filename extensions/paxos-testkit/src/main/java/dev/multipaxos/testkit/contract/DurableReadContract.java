@@ -62,7 +62,7 @@ public abstract class DurableReadContract {
         written.add(StoredRecord.of(GROUP, 1, 33).over(8, 12));
         started.appendAndSync(written);
 
-        for (int life = 0; life < 2; life++) {
+        for (int incarnation = 0; incarnation < 2; incarnation++) {
             for (long from = 1; from <= 31; from += 3) {
                 for (long to = from; to <= 33; to += 4) {
                     Read read = started.read(GROUP, from, to, Long.MAX_VALUE);
@@ -135,7 +135,7 @@ public abstract class DurableReadContract {
             }
             started.storage().sync();
         }
-        for (int life = 0; life < 2; life++) {
+        for (int incarnation = 0; incarnation < 2; incarnation++) {
             for (long maxBytes : new long[] {1, 1_000, 20_000, Long.MAX_VALUE}) {
                 assertEquals(
                         latest,

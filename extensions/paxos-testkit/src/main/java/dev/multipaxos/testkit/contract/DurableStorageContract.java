@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.contract;
 
-import static dev.multipaxos.testkit.contract.StorageBench.FOUNDING;
+import static dev.multipaxos.testkit.contract.StorageBench.BOOTSTRAP_RECORD;
 import static dev.multipaxos.testkit.contract.StorageBench.GROUP;
 import static dev.multipaxos.testkit.contract.StorageBench.NODE;
 import static dev.multipaxos.testkit.contract.StorageBench.OTHER_GROUP;
@@ -99,12 +99,13 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         first.storage().close();
 
         StorageException node = refused(
-                () -> place.storage().open(NODE + 1, FOUNDING), "open: rejects a storage that belongs to another node");
+                () -> place.storage().open(NODE + 1, BOOTSTRAP_RECORD),
+                "open: rejects a storage that belongs to another node");
         StorageException foundation = refused(
                 () -> place.storage().open(NODE, Bytes.utf8("other founders")),
                 "open: rejects a storage with a different founding record");
         StorageException longer = refused(
-                () -> place.storage().open(NODE, Bytes.utf8(FOUNDING.toUtf8() + "!")),
+                () -> place.storage().open(NODE, Bytes.utf8(BOOTSTRAP_RECORD.toUtf8() + "!")),
                 "open: the founding record is compared byte by byte");
 
         assertEquals(
@@ -125,7 +126,9 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         assertEquals(Bytes.EMPTY, reported, "foundingRecord: is empty for an empty storage");
         Started first = bench.start(place);
         assertEquals(
-                FOUNDING, first.storage().foundingRecord(), "foundingRecord: is available while the storage is open");
+                BOOTSTRAP_RECORD,
+                first.storage().foundingRecord(),
+                "foundingRecord: is available while the storage is open");
         List<StoredRecord> written = sequence(GROUP, 1, 3, 50);
         first.appendAndSync(written);
 
@@ -135,7 +138,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         first.storage().close();
 
         assertEquals(replacement, place.storage().foundingRecord(), "foundAnew: takes effect at the next open");
-        refused(() -> place.storage().open(NODE, FOUNDING), "foundAnew: takes effect at the next open");
+        refused(() -> place.storage().open(NODE, BOOTSTRAP_RECORD), "foundAnew: takes effect at the next open");
         DurableStorage again = place.storage();
         DurableStorage.Identity identity = again.open(NODE, replacement);
         assertEquals(first.identity().storageId(), identity.storageId(), "foundAnew: keeps the storage id");
@@ -160,7 +163,9 @@ public abstract class DurableStorageContract extends DurableTrimContract {
 
         DurableStorage again = place.storage();
         assertEquals(
-                first.identity().storageId(), again.open(NODE, FOUNDING).storageId(), "require: keeps the storage id");
+                first.identity().storageId(),
+                again.open(NODE, BOOTSTRAP_RECORD).storageId(),
+                "require: keeps the storage id");
         assertEquals(Bytes.utf8("two"), again.required(), "require: the next open reports the last value");
         assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "require: keeps the records");
         again.close();
@@ -176,17 +181,17 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         boolean itself = second == first.storage();
         if (!itself) {
             StorageException refusal =
-                    refused(() -> second.open(NODE, FOUNDING), "open: is rejected while the storage is in use");
+                    refused(() -> second.open(NODE, BOOTSTRAP_RECORD), "open: is rejected while the storage is in use");
             assertEquals(Code.IN_USE, refusal.code(), "StorageException.code: is IN_USE if the storage is in use");
             second.close();
             DurableStorage third = place.storage();
             refused(
-                    () -> third.open(NODE, FOUNDING),
+                    () -> third.open(NODE, BOOTSTRAP_RECORD),
                     "close: after a rejected open, does not release the current user's storage");
         } else {
             assertThrows(
                     Exception.class,
-                    () -> second.open(NODE, FOUNDING),
+                    () -> second.open(NODE, BOOTSTRAP_RECORD),
                     "open: is rejected while the storage is in use");
         }
 
@@ -246,7 +251,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         Started started = bench.start(newPlace());
         byte[] head = StoredRecord.of(GROUP, 1, 300).body().toArray();
         byte[] body = StoredRecord.of(GROUP, 2, 5_000).body().toArray();
-        byte[] founding = FOUNDING.toArray();
+        byte[] bootstrapRecord = BOOTSTRAP_RECORD.toArray();
         for (int i = 1; i <= 10; i++) {
             started.storage().append(GROUP, 1, i, i, 1, NODE, Bytes.wrap(head, 10, 200), Bytes.wrap(body, 100, 4_000));
         }
@@ -257,7 +262,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 StoredRecord.of(GROUP, 2, 5_000).body(),
                 Bytes.wrap(body),
                 "append: does not modify the body, which is shared with network frames");
-        assertEquals(Bytes.wrap(founding), FOUNDING, "open: does not modify the founding record");
+        assertEquals(Bytes.wrap(bootstrapRecord), BOOTSTRAP_RECORD, "open: does not modify the founding record");
     }
 
     @Test
@@ -265,7 +270,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         StoragePlace place = newPlace();
         List<StoredRecord> written = new ArrayList<>();
         Started started = bench.start(place);
-        for (int life = 0; life < 4; life++) {
+        for (int incarnation = 0; incarnation < 4; incarnation++) {
             assertSame(written, started.replayed(), "replay: visits all appended records, oldest first");
             for (int batch = 0; batch < 50; batch++) {
                 List<StoredRecord> records = sequence(GROUP, written.size() + 1, written.size() + 20, 200 + 7 * batch);
@@ -386,7 +391,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         long before = started.storage().durablePosition();
-        for (int life = 0; life < 3; life++) {
+        for (int incarnation = 0; incarnation < 3; incarnation++) {
             for (int batch = 1; batch <= 20; batch++) {
                 started.append(sequence(GROUP, batch, batch, 3_000));
                 started.storage().sync();

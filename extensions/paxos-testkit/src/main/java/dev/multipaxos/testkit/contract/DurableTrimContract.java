@@ -94,8 +94,8 @@ public abstract class DurableTrimContract extends DurableReadContract {
         List<StoredRecord> above =
                 written.stream().filter(record -> record.slotTo() > upTo).toList();
 
-        for (int life = 0; life < 3; life++) {
-            if (life > 0) {
+        for (int incarnation = 0; incarnation < 3; incarnation++) {
+            if (incarnation > 0) {
                 started = bench.restart(started, place);
                 assertLeft(
                         written,
@@ -124,7 +124,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         restate(started, GROUP);
         started.storage().trim(GROUP, last(written), from, 0);
 
-        for (int life = 0; life < 2; life++) {
+        for (int incarnation = 0; incarnation < 2; incarnation++) {
             Started.Read gone = started.read(GROUP, 1, 10, Long.MAX_VALUE);
             assertSame(List.of(), gone.found(), "read: finds no records in the trimmed range");
             assertTrue(gone.readTo() < 1, "read: returns less than slotFrom in the trimmed range");
@@ -166,7 +166,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         started.storage().trim(GROUP, last(written) - 5, position, 0);
         started.storage().trim(GROUP, last(written) / 2, 0, 0);
 
-        for (int life = 0; life < 3; life++) {
+        for (int incarnation = 0; incarnation < 3; incarnation++) {
             DurableStorage storage = started.storage();
             assertEquals(
                     last(written) - 5, storage.trimmedUpTo(GROUP), "trimmedUpTo: is the highest slot passed to trim");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.function.Executable;
 /** The storage instances that one test has opened. */
 final class StorageBench {
     static final int NODE = 7;
-    static final Bytes FOUNDING = Bytes.utf8("three founders, and how many slots may be open");
+    static final Bytes BOOTSTRAP_RECORD = Bytes.utf8("three founders, and how many slots may be open");
     static final int GROUP = 1;
     static final int OTHER_GROUP = 2;
 
@@ -47,7 +47,7 @@ final class StorageBench {
 
     Started start(StoragePlace place) throws Exception {
         DurableStorage storage = place.storage();
-        Identity identity = storage.open(NODE, FOUNDING);
+        Identity identity = storage.open(NODE, BOOTSTRAP_RECORD);
         opened.add(storage);
         return new Started(storage, identity, replay(storage));
     }
@@ -63,7 +63,7 @@ final class StorageBench {
     DurableStorage opened(StoragePlace place) throws Exception {
         DurableStorage storage = place.storage();
         opened.add(storage);
-        storage.open(NODE, FOUNDING);
+        storage.open(NODE, BOOTSTRAP_RECORD);
         return storage;
     }
 

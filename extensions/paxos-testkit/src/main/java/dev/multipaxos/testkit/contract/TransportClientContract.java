@@ -192,17 +192,17 @@ public abstract class TransportClientContract {
     @Test
     void a_client_sends_frames_and_receives_responses() throws Exception {
         ContractNode node = started(1);
-        BlockingQueue<Bytes> answers = new LinkedBlockingQueue<>();
-        TransportClient client = client(node, answers::add);
-        List<Bytes> questions = IntStream.range(0, 50)
+        BlockingQueue<Bytes> responses = new LinkedBlockingQueue<>();
+        TransportClient client = client(node, responses::add);
+        List<Bytes> requests = IntStream.range(0, 50)
                 .mapToObj(i -> StoredRecord.of(1, i, 1 + i * i).body())
                 .toList();
-        for (Bytes question : questions) {
-            client.send(question);
+        for (Bytes request : requests) {
+            client.send(request);
         }
-        long connection = connectionOf(node, questions.get(0));
+        long connection = connectionOf(node, requests.get(0));
         node.await("onClient: receives every frame from a client", () -> node.count(CLIENT, connection) == 50);
-        assertEquals(questions, node.frames(CLIENT, connection), "onClient: frames arrive unchanged and in order");
+        assertEquals(requests, node.frames(CLIENT, connection), "onClient: frames arrive unchanged and in order");
 
         Bytes largest = StoredRecord.of(1, 99, frameBytesMax()).body();
         assertTrue(node.transport.sendToClient(connection, Bytes.utf8("head, "), Bytes.utf8("body")));
@@ -210,18 +210,18 @@ public abstract class TransportClientContract {
                 connection, largest.slice(0, 10), largest.slice(10, largest.length() - 10)));
         node.transport.flush();
         String rule = "sendToClient: the client receives the concatenation of head and body";
-        assertEquals(Bytes.utf8("head, body"), answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
-        assertEquals(largest, answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
+        assertEquals(Bytes.utf8("head, body"), responses.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
+        assertEquals(largest, responses.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
     }
 
     @Test
     void each_client_receives_its_own_responses_and_connection_ids_are_unique() throws Exception {
         ContractNode node = started(1);
         List<Long> names = new ArrayList<>();
-        List<BlockingQueue<Bytes>> answers = new ArrayList<>();
+        List<BlockingQueue<Bytes>> responses = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             BlockingQueue<Bytes> queue = new LinkedBlockingQueue<>();
-            answers.add(queue);
+            responses.add(queue);
             client(node, queue::add).send(Bytes.utf8("I am " + i));
             names.add(connectionOf(node, Bytes.utf8("I am " + i)));
         }
@@ -231,18 +231,19 @@ public abstract class TransportClientContract {
         }
         node.transport.flush();
         for (int i = 0; i < 5; i++) {
-            Bytes answer = answers.get(i).poll(patience().toMillis(), TimeUnit.MILLISECONDS);
-            assertEquals(Bytes.utf8("you are " + i), answer, "sendToClient: queues a frame for this client");
+            Bytes response = responses.get(i).poll(patience().toMillis(), TimeUnit.MILLISECONDS);
+            assertEquals(Bytes.utf8("you are " + i), response, "sendToClient: queues a frame for this client");
         }
         assertTrue(
-                answers.stream().allMatch(BlockingQueue::isEmpty), "sendToClient: sends the frame to no other client");
+                responses.stream().allMatch(BlockingQueue::isEmpty),
+                "sendToClient: sends the frame to no other client");
     }
 
     @Test
     void close_client_delivers_the_queued_frames_first() throws Exception {
         ContractNode node = started(1);
-        BlockingQueue<Bytes> answers = new LinkedBlockingQueue<>();
-        client(node, answers::add).send(Bytes.utf8("hello"));
+        BlockingQueue<Bytes> responses = new LinkedBlockingQueue<>();
+        client(node, responses::add).send(Bytes.utf8("hello"));
         long connection = connectionOf(node, Bytes.utf8("hello"));
         for (int i = 0; i < 100; i++) {
             node.transport.sendToClient(connection, Bytes.EMPTY, Bytes.utf8("last word " + i));
@@ -252,8 +253,8 @@ public abstract class TransportClientContract {
 
         node.await("closeClient: closes a client's connection", () -> node.has(CLIENT_CLOSED, connection));
         for (int i = 0; i < 100; i++) {
-            Bytes answer = answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS);
-            assertEquals(Bytes.utf8("last word " + i), answer, "closeClient: delivers the queued frames first");
+            Bytes response = responses.poll(patience().toMillis(), TimeUnit.MILLISECONDS);
+            assertEquals(Bytes.utf8("last word " + i), response, "closeClient: delivers the queued frames first");
         }
         node.transport.closeClient(connection);
         assertFalse(

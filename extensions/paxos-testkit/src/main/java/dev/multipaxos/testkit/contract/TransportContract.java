@@ -1,7 +1,5 @@
 package dev.multipaxos.testkit.contract;
 
-import static dev.multipaxos.testkit.contract.ContractNode.ANSWER;
-import static dev.multipaxos.testkit.contract.ContractNode.ANSWERED;
 import static dev.multipaxos.testkit.contract.ContractNode.BULK;
 import static dev.multipaxos.testkit.contract.ContractNode.BURST;
 import static dev.multipaxos.testkit.contract.ContractNode.CLIENT;
@@ -10,8 +8,10 @@ import static dev.multipaxos.testkit.contract.ContractNode.CONNECTED;
 import static dev.multipaxos.testkit.contract.ContractNode.DECLINED;
 import static dev.multipaxos.testkit.contract.ContractNode.DISCONNECTED;
 import static dev.multipaxos.testkit.contract.ContractNode.HANDSHAKE_RECEIVED;
+import static dev.multipaxos.testkit.contract.ContractNode.HANDSHAKE_RESPONSE;
 import static dev.multipaxos.testkit.contract.ContractNode.HELLO;
 import static dev.multipaxos.testkit.contract.ContractNode.PEER;
+import static dev.multipaxos.testkit.contract.ContractNode.RESPONSE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -173,13 +173,16 @@ public abstract class TransportContract extends TransportClientContract {
                 two.has(HANDSHAKE_RECEIVED, 1),
                 "onHello: the accepting side checks the handshake of the connecting side");
         assertTrue(two.has(HELLO, 0), "hello: is called with 0 to respond to an inbound connection");
-        assertTrue(one.has(ANSWERED, 2), "onHello: the connecting side checks the response");
+        assertTrue(one.has(HANDSHAKE_RESPONSE, 2), "onHello: the connecting side checks the response");
         String rule = "hello: the handshake arrives unchanged";
         assertEquals(
                 ContractNode.handshakeFrame(1),
                 two.frames(HANDSHAKE_RECEIVED, 1).get(0),
                 rule);
-        assertEquals(ContractNode.handshakeFrame(2), one.frames(ANSWERED, 2).get(0), rule);
+        assertEquals(
+                ContractNode.handshakeFrame(2),
+                one.frames(HANDSHAKE_RESPONSE, 2).get(0),
+                rule);
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("late"));
         assertEquals(
                 Set.of(Bytes.utf8("late")), receivedFrames(one, two), "send: a dropped frame does not arrive later");
@@ -209,14 +212,14 @@ public abstract class TransportContract extends TransportClientContract {
     void the_connecting_side_receives_a_rejection_response_instead_of_a_handshake() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
-        Bytes answer = Bytes.utf8("no: and these are the reasons");
+        Bytes response = Bytes.utf8("no: and these are the reasons");
         two.admit(node -> false);
-        two.declineWith(answer);
+        two.declineWith(response);
         connect(one, two);
         String rule = "Verdict.answer: is passed to the connecting side's onHello instead of a handshake";
-        one.await(rule, () -> one.has(DECLINED, 2) || one.has(ANSWERED, 2));
-        assertFalse(one.has(ANSWERED, 2), rule);
-        assertEquals(answer, one.frames(DECLINED, 2).get(0), rule);
+        one.await(rule, () -> one.has(DECLINED, 2) || one.has(HANDSHAKE_RESPONSE, 2));
+        assertFalse(one.has(HANDSHAKE_RESPONSE, 2), rule);
+        assertEquals(response, one.frames(DECLINED, 2).get(0), rule);
         assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);
@@ -230,7 +233,9 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode two = started(2);
         one.admit(node -> false);
         connect(one, two);
-        one.await("connect: reconnects after rejecting the handshake response", () -> one.count(ANSWERED, 2) > 1);
+        one.await(
+                "connect: reconnects after rejecting the handshake response",
+                () -> one.count(HANDSHAKE_RESPONSE, 2) > 1);
         assertFalse(
                 send(one, two, Bytes.utf8("you are not two")), "send: returns false if this node rejected the peer");
         assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that this node rejected");
@@ -609,14 +614,14 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode two = started(2);
         for (int bytes : new int[] {0, 1, 1_000, frameBytesMax()}) {
             Bytes text = StoredRecord.of(1, bytes, bytes).body();
-            long question = one.ask(address(two.port()), text);
+            long request = one.sendRequest(address(two.port()), text);
             long connection = connectionOf(two, text);
             int cut = bytes / 3;
             two.transport.sendToClient(connection, text.slice(0, cut), text.slice(cut, bytes - cut));
             two.transport.sendToClient(connection, Bytes.EMPTY, Bytes.utf8("and another thing"));
             two.transport.flush();
-            one.await("ask: delivers the first response frame", () -> one.has(ANSWER, question));
-            assertEquals(text, one.frames(ANSWER, question).get(0), "ask: delivers the response unchanged");
+            one.await("ask: delivers the first response frame", () -> one.has(RESPONSE, request));
+            assertEquals(text, one.frames(RESPONSE, request).get(0), "ask: delivers the response unchanged");
             two.await("ask: closes the connection", () -> two.has(CLIENT_CLOSED, connection));
         }
         assertEquals(
@@ -634,7 +639,7 @@ public abstract class TransportContract extends TransportClientContract {
         two.admit(node -> false);
         String why = one.awaitFailure(
                 "Answer.failed: is called if the other side rejects the handshake",
-                one.ask(address(two.port()), Bytes.utf8("who is there?")));
+                one.sendRequest(address(two.port()), Bytes.utf8("who is there?")));
         assertTrue(
                 why.contains("node 2 rejects the connection"),
                 "Answer.failed: includes the reason for the rejection: " + why);
@@ -652,7 +657,7 @@ public abstract class TransportContract extends TransportClientContract {
         two.close();
         one.awaitFailure(
                 "Answer.failed: is called if no node is listening",
-                one.ask(address(two.port()), Bytes.utf8("is anybody there?")));
+                one.sendRequest(address(two.port()), Bytes.utf8("is anybody there?")));
     }
 
     @Test
@@ -660,10 +665,10 @@ public abstract class TransportContract extends TransportClientContract {
         assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
-        long first = one.ask(address(two.port()), Bytes.utf8("first"));
+        long first = one.sendRequest(address(two.port()), Bytes.utf8("first"));
         two.transport.closeClient(connectionOf(two, Bytes.utf8("first")));
         one.awaitFailure("Answer.failed: is called if the connection is closed without a response", first);
-        long second = one.ask(address(two.port()), Bytes.utf8("second"));
+        long second = one.sendRequest(address(two.port()), Bytes.utf8("second"));
         connectionOf(two, Bytes.utf8("second"));
         two.close();
         one.awaitFailure("Answer.failed: is called if the other side stops without responding", second);
@@ -674,9 +679,9 @@ public abstract class TransportContract extends TransportClientContract {
         assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
-        one.ask(address(two.port()), Bytes.utf8("never answered"));
+        one.sendRequest(address(two.port()), Bytes.utf8("never answered"));
         connectionOf(two, Bytes.utf8("never answered"));
-        one.ask(address(two.port()), Bytes.utf8("hardly asked"));
+        one.sendRequest(address(two.port()), Bytes.utf8("hardly asked"));
         one.close();
         one.assertNoViolations();
     }

@@ -74,9 +74,9 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     }
 
     /** Creates a search in which all operations except the given ones are excused. */
-    private Search<S, C, R> search(List<Operation<C, R>> operations, Collection<Operation<C, R>> answers) {
+    private Search<S, C, R> search(List<Operation<C, R>> operations, Collection<Operation<C, R>> required) {
         Set<Long> excused = ids(operations);
-        excused.removeAll(ids(answers));
+        excused.removeAll(ids(required));
         return new Search<>(specification, operations, excused, Math.max(0, stepsLeft / ATTEMPTS));
     }
 
@@ -152,13 +152,13 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     }
 
     /** {@return whether no order explains these results, even if all other operations are excused} */
-    private boolean isImpossible(Collection<Operation<C, R>> answers) {
+    private boolean isImpossible(Collection<Operation<C, R>> required) {
         if (stepsLeft < ATTEMPTS) {
             return false;
         }
-        Search.Result result = run(search(all, answers));
+        Search.Result result = run(search(all, required));
         if (result == Search.Result.GIVEN_UP) {
-            Set<Long> ids = ids(answers);
+            Set<Long> ids = ids(required);
             List<Operation<C, R>> ignored = all.stream()
                     .map(operation -> operation.isExecuted() && !ids.contains(operation.id())
                             ? operation.with(new Outcome.Executed<>())
@@ -173,9 +173,9 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     // ---- formatting ----
 
     private String message(List<Operation<C, R>> phantoms) {
-        Set<Long> answers = ids(blamed);
+        Set<Long> blamedIds = ids(blamed);
         List<Operation<C, R>> others = all.stream()
-                .filter(operation -> !operation.isNotExecuted() && !answers.contains(operation.id()))
+                .filter(operation -> !operation.isNotExecuted() && !blamedIds.contains(operation.id()))
                 .toList();
         List<Operation<C, R>> shown = others.subList(Math.max(0, others.size() - SHOWN_MAX), others.size());
         boolean areFew = blamed.size() <= SHOWN_MAX;

@@ -62,8 +62,8 @@ public record Operation<C, R extends @Nullable Object>(
     }
 
     /** {@return whether the given result is consistent with the outcome} */
-    boolean mayGet(@Nullable Object answer) {
-        return !(outcome instanceof Outcome.Answered<R> answered) || Objects.equals(answered.answer(), answer);
+    boolean mayGet(@Nullable Object result) {
+        return !(outcome instanceof Outcome.Answered<R> answered) || Objects.equals(answered.answer(), result);
     }
 
     /** {@return a copy with another outcome} */

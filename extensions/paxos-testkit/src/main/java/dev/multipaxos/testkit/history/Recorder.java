@@ -123,9 +123,9 @@ public final class Recorder<C, R extends @Nullable Object> {
      */
     public CompletableFuture<R> record(int client, C command, Supplier<? extends CompletableFuture<R>> call) {
         long id = invoked(client, command);
-        return call.get().whenComplete((answer, failure) -> {
+        return call.get().whenComplete((result, failure) -> {
             if (failure == null) {
-                answered(id, answer);
+                answered(id, result);
             } else if (failure instanceof PaxosException reported && !reported.mayHaveBeenApplied()) {
                 notExecuted(id);
             } else {

@@ -95,7 +95,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
         List<String> violations() {
             List<Placed<C, R>> order = place();
             checkRealTime(order);
-            checkAnswers(order);
+            checkResults(order);
             return violations;
         }
 
@@ -175,7 +175,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             }
         }
 
-        private void checkAnswers(List<Placed<C, R>> order) {
+        private void checkResults(List<Placed<C, R>> order) {
             Map<Object, S> states = new HashMap<>();
             for (Placed<C, R> placed : order) {
                 Operation<C, R> operation = placed.operation;

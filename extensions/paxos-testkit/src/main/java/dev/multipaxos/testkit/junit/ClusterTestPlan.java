@@ -11,12 +11,12 @@ import java.util.stream.LongStream;
  * The seeds and settings of a test. Each value comes from the annotation, unless a property overrides that value.
  *
  * @param events the number of events per seed
- * @param eventsAreAsked whether the number of events came from a property. If so, a replay must also set the number of
+ * @param eventsFromProperty whether the number of events came from a property. If so, a replay must also set the number of
  *     events.
  * @param replays whether the seeds are being replayed with detailed output
  * @param failuresMax the number of failures after which the remaining seeds are skipped
  */
-record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, boolean replays, int failuresMax) {
+record ClusterTestPlan(List<Long> seeds, long events, boolean eventsFromProperty, boolean replays, int failuresMax) {
 
     private static final String PREFIX = "multipaxos.simulation.";
     static final String SEED = PREFIX + "seed";
@@ -38,8 +38,8 @@ record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, bo
         long first = fresh
                 ? new SplittableRandom().nextLong() >>> 16
                 : number(FIRST, properties, problems).orElse(test.first());
-        Optional<Long> asked = number(EVENTS, properties, problems);
-        long events = asked.orElse(test.events());
+        Optional<Long> requested = number(EVENTS, properties, problems);
+        long events = requested.orElse(test.events());
         mustBePositive("seeds", count, problems);
         mustBePositive("events", events, problems);
         mustBePositive("failuresMax", test.failuresMax(), problems);
@@ -49,7 +49,7 @@ record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, bo
         LongStream named = seed.map(LongStream::of).orElseGet(() -> LongStream.of(test.seed()));
         boolean replays = seed.isPresent() || test.seed().length > 0;
         LongStream seeds = replays ? named : LongStream.range(first, first + count);
-        return new ClusterTestPlan(seeds.boxed().toList(), events, asked.isPresent(), replays, test.failuresMax());
+        return new ClusterTestPlan(seeds.boxed().toList(), events, requested.isPresent(), replays, test.failuresMax());
     }
 
     private static Optional<Long> number(
@@ -74,7 +74,7 @@ record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, bo
     String replay(Class<?> type, String method, long seed) {
         String name = type.getName().substring(type.getPackageName().length()).replaceFirst("^\\.", "");
         return "-Dtest='" + name + "#" + method + "' -D" + SEED + "=" + seed
-                + (eventsAreAsked ? " -D" + EVENTS + "=" + events : "") + ", or @ClusterTest(seed = " + seed
-                + (eventsAreAsked ? ", events = " + events : "") + ")";
+                + (eventsFromProperty ? " -D" + EVENTS + "=" + events : "") + ", or @ClusterTest(seed = " + seed
+                + (eventsFromProperty ? ", events = " + events : "") + ")";
     }
 }

@@ -66,7 +66,7 @@ abstract class Chaos<P extends SimulatedProcess> {
     abstract boolean isLeader(P node);
 
     /** {@return the number of initial members} */
-    abstract int founders();
+    abstract int initialMemberCount();
 
     /** {@return the random generator of the current strike} */
     final SplittableRandom random() {
@@ -86,7 +86,7 @@ abstract class Chaos<P extends SimulatedProcess> {
     }
 
     private void strike() {
-        if (simulation.isCalm()) {
+        if (simulation.faultsStopped()) {
             return;
         }
         plan();
@@ -160,12 +160,12 @@ abstract class Chaos<P extends SimulatedProcess> {
      */
     private void swizzle() {
         long step = duration() / 4 + 1;
-        long allClogged = simulation.now() + step * founders();
+        long allClogged = simulation.now() + step * initialMemberCount();
         long delay = 0;
         for (P node : shuffled()) {
-            long until = allClogged + step * random.nextInt(founders() + 1);
+            long until = allClogged + step * random.nextInt(initialMemberCount() + 1);
             simulation.after(delay, () -> {
-                if (!simulation.isCalm()) {
+                if (!simulation.faultsStopped()) {
                     network.clog(node.id(), until);
                 }
             });
@@ -257,7 +257,7 @@ abstract class Chaos<P extends SimulatedProcess> {
         long step = duration();
         for (P node : shuffled()) {
             simulation.after(delay, () -> {
-                if (node.isUp() && !simulation.isCalm()) {
+                if (node.isUp() && !simulation.faultsStopped()) {
                     node.stop();
                     simulation.restartLater(node);
                 }

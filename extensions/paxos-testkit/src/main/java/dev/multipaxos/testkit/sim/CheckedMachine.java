@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    private static final int TRIALS = 32; // on average, test a snapshot once in this many slots
+    private static final int SLOTS_PER_SNAPSHOT_CHECK = 32; // on average, test a snapshot once in this many slots
     private static final int SMALL_BYTES = 1_024; // states up to this size are compared after every slot and query
     private static final int COMPARED = 16; // Larger states are compared once in this many slots or queries.
 
@@ -34,7 +34,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private final DeterminismCheck<C, R> determinismCheck;
     private final SplittableRandom random;
     private final int node;
-    private final int life;
+    private final int incarnation;
 
     private StateMachine<C, R> inner;
     private final @Nullable CheckedStore store; // null if the state machine is not durable
@@ -43,12 +43,12 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     // the last slot that the store held when it was opened; 0 if the store held no slot or the state machine is not
     // durable
     private long openedAt;
-    private @Nullable SnapshotTrial<C, R> trial; // the snapshot test in progress
+    private @Nullable SnapshotCheck<C, R> snapshotCheck; // the snapshot test in progress
     private long restoredAt; // the slot of the snapshot that the state was restored from, or 0
     private long slot;
     private boolean changed; // whether the current slot changed the state
     private int index; // the index of the next command in the slot
-    private Context last = new SnapshotTrial.Place(0, Instant.EPOCH, 0, 0, false); // that of the last change
+    private Context last = new SnapshotCheck.Place(0, Instant.EPOCH, 0, 0, false); // that of the last change
 
     private long comparedAt; // the slot after which the state was last compared
     private int stateBytes; // the size of the state at that comparison
@@ -63,14 +63,14 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
             DeterminismCheck<C, R> determinismCheck,
             SplittableRandom random,
             int node,
-            int life,
+            int incarnation,
             @Nullable Store files) {
         this.workload = workload;
         this.determinismCheck = determinismCheck;
         this.random = random;
         this.node = node;
-        this.life = life;
-        this.inner = files == null ? workload.machine() : workload.machine(files.next(node, life));
+        this.incarnation = incarnation;
+        this.inner = files == null ? workload.machine() : workload.machine(files.next(node, incarnation));
         this.store = files != null && inner instanceof DurableStateMachine<C, R> durable
                 ? new CheckedStore(workload, durable, files, random.split(), this::describeNode)
                 : null;
@@ -83,7 +83,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private String describeNode() {
         return (workload.group().isEmpty() ? "node " : "host ")
                 + node
-                + (life == 1 ? "" : " in incarnation " + life)
+                + (incarnation == 1 ? "" : " in incarnation " + incarnation)
                 + (restoredAt == 0 ? "" : " (restored from its snapshot of slot " + restoredAt + ")")
                 + (openedAt <= 0 || restoredAt > 0 ? "" : " (its store held slot " + openedAt + ")");
     }
@@ -94,15 +94,15 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         C command = workload.command(encodedCommand);
         determinismCheck.executionTimes().executed(Load.id(payload), at, index++);
         determinismCheck.admissions().executed(payload);
-        R answer = workload.apply(inner, at, command, this::describeNode);
-        Bytes encoded = workload.encoded(answer);
-        determinismCheck.answered(Load.id(payload), at.slot(), command, answer, encoded, this::describeNode);
+        R result = workload.apply(inner, at, command, this::describeNode);
+        Bytes encoded = workload.encoded(result);
+        determinismCheck.checkResult(Load.id(payload), at.slot(), command, result, encoded, this::describeNode);
         recordChange(at);
         if (workload.isCanonical()) {
             since.add(command);
         }
-        if (trial != null) {
-            trial.applied(at, encodedCommand, encoded);
+        if (snapshotCheck != null) {
+            snapshotCheck.applied(at, encodedCommand, encoded);
         }
         return encoded;
     }
@@ -121,8 +121,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     public void onTimer(Context at) {
         workload.onTimer(inner, at, this::describeNode);
         recordChange(at);
-        if (trial != null) {
-            trial.timer(at);
+        if (snapshotCheck != null) {
+            snapshotCheck.timer(at);
         }
     }
 
@@ -131,14 +131,14 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         workload.sessionEnded(inner, at, session, this::describeNode);
         determinismCheck.executionTimes().ended(session, at, index);
         recordChange(at);
-        if (trial != null) {
-            trial.sessionEnded(at, session);
+        if (snapshotCheck != null) {
+            snapshotCheck.sessionEnded(at, session);
         }
     }
 
     private void recordChange(Context at) {
         changed = true;
-        last = new SnapshotTrial.Place(at);
+        last = new SnapshotCheck.Place(at);
     }
 
     @Override
@@ -154,19 +154,19 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
             return;
         }
         changed = false;
-        if (trial != null) {
-            trial.checkNextTimer(nextTimer());
+        if (snapshotCheck != null) {
+            snapshotCheck.checkNextTimer(nextTimer());
         }
         if (stateBytes <= SMALL_BYTES || slot % COMPARED == 0) {
             compareState();
             determinismCheck.digested(slot, workload.digest(inner, last, this::describeNode), this::describeNode);
         }
-        if (trial == null && random.nextInt(TRIALS) == 0) {
-            trial = new SnapshotTrial<>(workload, inner, last, slot, this::describeNode, random, copy);
+        if (snapshotCheck == null && random.nextInt(SLOTS_PER_SNAPSHOT_CHECK) == 0) {
+            snapshotCheck = new SnapshotCheck<>(workload, inner, last, slot, this::describeNode, random, copy);
             copy = null;
-        } else if (trial != null && trial.isOver()) {
-            finish(trial);
-            trial = null;
+        } else if (snapshotCheck != null && snapshotCheck.isDone()) {
+            finish(snapshotCheck);
+            snapshotCheck = null;
         }
     }
 
@@ -174,7 +174,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
      * Ends a snapshot test. A non-durable state machine is replaced by the restored copy. A durable state machine is
      * not replaced, because the copy has a different store.
      */
-    private void finish(SnapshotTrial<C, R> over) {
+    private void finish(SnapshotCheck<C, R> over) {
         if (store == null && !(inner instanceof StandaloneStore)) {
             inner = over.finish(inner);
             restoredAt = over.slot();
@@ -202,9 +202,9 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     public Bytes query(Context at, Bytes payload) {
         C query = workload.command(Load.workloadPart(payload));
         determinismCheck.executionTimes().read(Load.id(payload), at);
-        R answer = readOnly("query", query, () -> workload.query(inner, at, query, this::describeNode));
-        Bytes encoded = workload.encoded(answer);
-        workload.checkDecodes(answer, encoded);
+        R result = readOnly("query", query, () -> workload.query(inner, at, query, this::describeNode));
+        Bytes encoded = workload.encoded(result);
+        workload.checkDecodes(result, encoded);
         return encoded;
     }
 
@@ -220,7 +220,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         try {
             C decided =
                     readOnly("admit", command, () -> workload.admit(admitting, sender, command, this::describeNode));
-            Bytes admitted = Load.withWorkloadPart(payload, workload.asked(decided));
+            Bytes admitted = Load.withWorkloadPart(payload, workload.encodeCommand(decided));
             determinismCheck.admissions().admitted(admitted);
             return admitted;
         } catch (PaxosException.NotExecuted refusal) {
@@ -267,13 +267,13 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         slot = another;
         changed = false;
         since.clear();
-        forgetTrial();
+        abandonSnapshotCheck();
     }
 
-    private void forgetTrial() {
-        if (trial != null) {
-            trial.abandon();
-            trial = null;
+    private void abandonSnapshotCheck() {
+        if (snapshotCheck != null) {
+            snapshotCheck.abandon();
+            snapshotCheck = null;
         }
     }
 
@@ -313,7 +313,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     /** Called when the node's process has ended. */
     void end(boolean cleanShutdown, boolean powerLost) {
-        forgetTrial();
+        abandonSnapshotCheck();
         workload.leave(copy);
         if (store == null) {
             workload.leave(inner);

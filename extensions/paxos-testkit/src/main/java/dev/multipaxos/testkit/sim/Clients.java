@@ -29,10 +29,11 @@ final class Clients {
     private final List<Open> calls = new ArrayList<>();
     private final AgedReads agedReads;
     private final long callsMax;
-    private long asked;
+    private long attemptedCalls;
 
     /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused at that time. */
-    record Open(SimulatedNode node, int life, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
+    record Open(
+            SimulatedNode node, int incarnation, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
 
     Clients(
             NodeSimulation simulation,
@@ -70,14 +71,14 @@ final class Clients {
     }
 
     private void callRandomNode() {
-        if (!simulation.isCalm()) {
+        if (!simulation.faultsStopped()) {
             planCall();
             if (random.nextInt(32) == 0) {
                 checkDeadlines(); // Checking on every call would be too expensive.
             }
             SimulatedNode node =
                     simulation.nodes().get(random.nextInt(simulation.nodes().size()));
-            if (node.isUp() && node.pausedUntil() <= simulation.now() && mayAsk()) {
+            if (node.isUp() && node.pausedUntil() <= simulation.now() && mayCall()) {
                 call(node);
                 if (swarm.readsAnywhere() && node.isUp()) {
                     agedReads.read(
@@ -98,13 +99,13 @@ final class Clients {
     }
 
     /** {@return whether another call is allowed; the clients stop once they have made the maximum number of calls} */
-    boolean mayAsk() {
-        return asked++ < callsMax;
+    boolean mayCall() {
+        return attemptedCalls++ < callsMax;
     }
 
     /** {@return the number of attempted calls} */
-    long asked() {
-        return asked;
+    long attemptedCalls() {
+        return attemptedCalls;
     }
 
     private void call(SimulatedNode node) {
@@ -122,17 +123,17 @@ final class Clients {
      * Issues a query at a member and runs the callback if the query succeeds. If the workload supplies no query, the
      * callback runs immediately.
      */
-    void read(SimulatedNode node, Duration deadline, Runnable answered) {
+    void read(SimulatedNode node, Duration deadline, Runnable onSuccess) {
         Load.Call query = simulation.load().query(node.id());
         if (query == null) {
-            answered.run();
+            onSuccess.run();
         } else {
-            read(node, query, deadline, answered);
+            read(node, query, deadline, onSuccess);
         }
     }
 
-    private void read(SimulatedNode node, Load.Call call, Duration deadline, Runnable answered) {
-        invariantChecker.askedToRead(call.id());
+    private void read(SimulatedNode node, Load.Call call, Duration deadline, Runnable onSuccess) {
+        invariantChecker.recordRead(call.id());
         if (node.holdsLease()) {
             simulation.observer().hit(Situation.READ_WITH_LEASE);
         }
@@ -143,19 +144,19 @@ final class Clients {
                 deadline,
                 () -> node.readAt(
                         Freshness.of(swarm.consistency(call.id())), at -> machine.query(at, call.command()), deadline),
-                answered);
+                onSuccess);
     }
 
     /** Proposes a command at a member and runs the callback if the command succeeds or {@code admit} refuses it. */
-    void propose(SimulatedNode node, Duration deadline, Runnable answered) {
+    void propose(SimulatedNode node, Duration deadline, Runnable onSuccess) {
         Load.Call call = simulation.load().command(node.id());
-        invariantChecker.asked(call.id(), call.command());
+        invariantChecker.recordCommand(call.id(), call.command());
         int installs = node.installs();
         await(node, call.id(), deadline, () -> node.propose(call.command(), deadline), () -> {
             if (node.installs() != installs) {
                 simulation.observer().hit(Situation.ANSWERED_AFTER_INSTALL);
             }
-            answered.run();
+            onSuccess.run();
         });
     }
 
@@ -165,13 +166,13 @@ final class Clients {
             long id,
             Duration deadline,
             Supplier<CompletableFuture<Bytes>> call,
-            Runnable answered) {
-        int life = node.life(); // the call itself may crash the node
+            Runnable onSuccess) {
+        int incarnation = node.incarnationNumber(); // the call itself may crash the node
         CompletableFuture<@Nullable Void> ended = call.get().handle((bytes, failure) -> {
             try {
                 ended(node, id, bytes, failure);
                 if (failure == null || simulation.load().admissions().wasRefused(id)) {
-                    answered.run();
+                    onSuccess.run();
                 }
             } catch (AssertionError | RuntimeException wrong) {
                 simulation.found(wrong);
@@ -180,10 +181,10 @@ final class Clients {
         });
         // Allow twice the deadline, because the node's clock may be slow.
         long dueMicros = simulation.now() + 2 * deadline.toNanos() / 1_000 + GRACE_MICROS;
-        calls.add(new Open(node, life, id, dueMicros, ended));
+        calls.add(new Open(node, incarnation, id, dueMicros, ended));
     }
 
-    private void ended(SimulatedNode node, long id, @Nullable Bytes answer, @Nullable Throwable failure) {
+    private void ended(SimulatedNode node, long id, @Nullable Bytes result, @Nullable Throwable failure) {
         Observer observer = simulation.observer();
         if (failure instanceof PaxosException.Overloaded) {
             observer.hit(Situation.OVERLOADED);
@@ -200,7 +201,7 @@ final class Clients {
         } else if (failure instanceof PaxosException.SessionExpired) {
             observer.hit(Situation.SESSION_LOST);
         }
-        simulation.load().ended(id, answer, failure);
+        simulation.load().ended(id, result, failure);
     }
 
     /** Permanently disconnects the remote clients. */
@@ -215,7 +216,7 @@ final class Clients {
 
     /** {@return the pending calls at running members} */
     List<Open> open() {
-        calls.removeIf(call -> call.node.life() != call.life || call.ended.isDone());
+        calls.removeIf(call -> call.node.incarnationNumber() != call.incarnation || call.ended.isDone());
         return calls;
     }
 
@@ -234,16 +235,16 @@ final class Clients {
         }
 
         @Override
-        boolean mayAsk() {
-            return Clients.this.mayAsk();
+        boolean mayCall() {
+            return Clients.this.mayCall();
         }
 
         @Override
-        void asked(Load.Call call, boolean isRead) {
+        void recordCall(Load.Call call, boolean isRead) {
             if (isRead) {
-                invariantChecker.askedToRead(call.id());
+                invariantChecker.recordRead(call.id());
             } else {
-                invariantChecker.asked(call.id(), call.command());
+                invariantChecker.recordCommand(call.id(), call.command());
             }
         }
 

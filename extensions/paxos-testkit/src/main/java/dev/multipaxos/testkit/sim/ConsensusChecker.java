@@ -43,11 +43,11 @@ final class ConsensusChecker {
     }
 
     /**
-     * The last ballot that a node used. {@code life} is the number of the run in which the node used the ballot. A run
+     * The last ballot that a node used. {@code incarnation} is the number of the run in which the node used the ballot. A run
      * lasts from a start to the next stop or crash. {@code fromSlot} is the first slot that the ballot's {@code
      * Prepare} covered.
      */
-    private record Used(Ballot ballot, int life, long fromSlot) {}
+    private record Used(Ballot ballot, int incarnation, long fromSlot) {}
 
     /** A leader's watermark: the highest slot up to which the leader has announced that all slots are chosen. */
     private record Watermark(Ballot ballot, long upTo) {}
@@ -112,10 +112,10 @@ final class ConsensusChecker {
     private long executed; // the prefix whose values are known to be chosen
 
     /** Creates a checker that passes each new proposal's value to {@code onProposed}. */
-    ConsensusChecker(Configuration founders, int alpha, Consumer<Value> onProposed) {
+    ConsensusChecker(Configuration initialMembers, int alpha, Consumer<Value> onProposed) {
         this.alpha = alpha;
         this.onProposed = onProposed;
-        registers.put(0L, Register.founded(founders));
+        registers.put(0L, Register.founded(initialMembers));
     }
 
     long chosenUpTo() {
@@ -252,10 +252,10 @@ final class ConsensusChecker {
         } else if (message instanceof Message.Promise promise) {
             checkPromised(facts, promise.ballot(), message);
             checkReportsEveryVote(facts, promise);
-        } else if (message instanceof Message.Heartbeat beat) {
-            checkUse(facts, beat.ballot(), 0);
-            checkWatermark(facts.node(), beat.ballot(), beat.chosenUpTo());
-            opens(beat);
+        } else if (message instanceof Message.Heartbeat heartbeat) {
+            checkUse(facts, heartbeat.ballot(), 0);
+            checkWatermark(facts.node(), heartbeat.ballot(), heartbeat.chosenUpTo());
+            opens(heartbeat);
         } else if (message instanceof Message.HeartbeatAck ack) {
             follows(facts.node(), ack);
             check(
@@ -269,14 +269,14 @@ final class ConsensusChecker {
         return rounds.computeIfAbsent(node, leader -> new ArrayDeque<>());
     }
 
-    private void opens(Message.Heartbeat beat) {
-        Deque<Round> open = roundsOf(beat.ballot().node());
+    private void opens(Message.Heartbeat heartbeat) {
+        Deque<Round> open = roundsOf(heartbeat.ballot().node());
         Round last = open.peekLast();
-        if (beat.readRound() == 0
-                || (last != null && last.ballot.equals(beat.ballot()) && last.number >= beat.readRound())) {
+        if (heartbeat.readRound() == 0
+                || (last != null && last.ballot.equals(heartbeat.ballot()) && last.number >= heartbeat.readRound())) {
             return;
         }
-        open.add(new Round(beat.ballot(), beat.readRound(), beat.chosenUpTo()));
+        open.add(new Round(heartbeat.ballot(), heartbeat.readRound(), heartbeat.chosenUpTo()));
         if (open.size() > ROUNDS_KEPT) {
             open.removeFirst();
         }
@@ -324,15 +324,15 @@ final class ConsensusChecker {
                 last == null
                         || last.ballot.isBelow(ballot)
                         || (same
-                                && last.life == facts.lives()
+                                && last.incarnation == facts.bootCount()
                                 && (fromSlot == 0 || last.fromSlot == 0 || last.fromSlot == fromSlot)),
                 () -> "a ballot is never used again: node " + facts.node() + " uses " + ballot + " from slot "
-                        + fromSlot + " in incarnation " + facts.lives() + ", after " + last);
+                        + fromSlot + " in incarnation " + facts.bootCount() + ", after " + last);
         if (last == null
                 || !same
                 // a leader that is the only member sends no Prepare until members are added
                 || (last.fromSlot == 0 && fromSlot != 0)) {
-            used.put(facts.node(), new Used(ballot, facts.lives(), fromSlot));
+            used.put(facts.node(), new Used(ballot, facts.bootCount(), fromSlot));
         }
     }
 

@@ -29,7 +29,7 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
     private static final int NAMED_MAX = 8;
 
     private final GuardedWorkload<C, R> workload;
-    private final List<@Nullable Seen> answers; // by the call's id
+    private final List<@Nullable Seen> results; // by the call's id
     private final Map<Long, Seen> states; // by slot
     private final Map<Long, Digested> digests; // by slot
     private final ExecutionTimes executionTimes;
@@ -37,7 +37,7 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
 
     DeterminismCheck(GuardedWorkload<C, R> workload) {
         this.workload = workload;
-        this.answers = new ArrayList<>();
+        this.results = new ArrayList<>();
         this.states = new HashMap<>();
         this.digests = new HashMap<>();
         this.executionTimes = new ExecutionTimes();
@@ -47,7 +47,7 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
     /** Creates a check for another release, which must agree with everything that {@code other} observes. */
     DeterminismCheck(GuardedWorkload<C, R> workload, DeterminismCheck<?, ?> other) {
         this.workload = workload;
-        this.answers = other.answers;
+        this.results = other.results;
         this.states = other.states;
         this.digests = other.digests;
         this.executionTimes = other.executionTimes;
@@ -64,20 +64,20 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
     }
 
     /** Checks that a command returned the same result as in its first execution. */
-    void answered(long id, long slot, C command, R answer, Bytes encoded, Supplier<String> owner) {
-        while (answers.size() <= id) {
-            answers.add(null);
+    void checkResult(long id, long slot, C command, R result, Bytes encoded, Supplier<String> owner) {
+        while (results.size() <= id) {
+            results.add(null);
         }
-        Seen first = answers.get((int) id);
+        Seen first = results.get((int) id);
         if (first == null) {
-            workload.checkDecodes(answer, encoded);
-            answers.set((int) id, new Seen(owner.get(), encoded));
+            workload.checkDecodes(result, encoded);
+            results.set((int) id, new Seen(owner.get(), encoded));
             return;
         }
         workload.check(
                 first.bytes.equals(encoded),
                 () -> "determinism: slot " + slot + ", " + command + ": " + first.owner + " returned "
-                        + workload.answer(first.bytes) + ", " + owner.get() + " returned " + answer
+                        + workload.decodeResult(first.bytes) + ", " + owner.get() + " returned " + result
                         + hint(first.owner + owner.get()));
     }
 

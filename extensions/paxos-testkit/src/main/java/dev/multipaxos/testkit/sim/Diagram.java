@@ -219,16 +219,16 @@ final class Diagram {
         double x = x(at.node());
         Lifeline line = lines[at.node()];
         switch (at.kind()) {
-            case FORCE -> {
+            case SYNC -> {
                 if (at.event() != event) {
                     row(at);
                 }
-                line.forces(y);
+                line.syncStarted(y);
                 return;
             }
-            case FORCED -> {
+            case SYNCED -> {
                 row(at);
-                line.forced(y);
+                line.syncEnded(y);
                 front.dot("forced", x, y, 4);
                 return; // messages that waited for the fsync are sent from this row
             }

@@ -29,9 +29,9 @@ final class DirectoryCopy {
 
     /** Copies the contents of a directory into an empty one. */
     static void copy(Path from, Path to) throws IOException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (!tryCopy(from, to)) {
-            if (System.nanoTime() - begun > TIMEOUT.toNanos()) {
+            if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 throw new IOException("background threads of the store have kept changing " + from + " for "
                         + TIMEOUT.toSeconds() + " s. Let them rest while the store gets no commands");
             }

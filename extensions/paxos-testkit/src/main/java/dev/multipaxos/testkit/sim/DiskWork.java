@@ -110,7 +110,7 @@ final class DiskWork {
     void votes() {
         Runnable event = atNextVote;
         atNextVote = null;
-        if (event != null && !simulation.isCalm()) {
+        if (event != null && !simulation.faultsStopped()) {
             event.run();
         }
     }

@@ -30,7 +30,7 @@ final class DurableFacts {
     private int lost; // the number of appended records that the last start did not find
     private int keptUnsynced; // the number of unsynced records that the last start found
     private boolean corruptionReported; // whether the last start reported corruption
-    private int lives; // the number of starts that read the disk
+    private int bootCount; // the number of starts that read the disk
 
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
@@ -101,7 +101,7 @@ final class DurableFacts {
     }
 
     /** {@return the records that became durable just now} */
-    List<JournalMatch.Appended> forced() {
+    List<JournalMatch.Appended> synced() {
         List<JournalMatch.Appended> fresh = List.copyOf(appended.subList(durable, appended.size()));
         fresh.forEach(this::note);
         durable = appended.size();
@@ -110,7 +110,7 @@ final class DurableFacts {
 
     /** Checks that recovery found every synced record, except those that were trimmed or reported as corrupt. */
     void recovered(List<JournalMatch.Found> found) {
-        lives++;
+        bootCount++;
         JournalMatch match = new JournalMatch(appended, this::isObsolete, found);
         check(
                 match.holds(durable),
@@ -169,7 +169,7 @@ final class DurableFacts {
      * {@return the highest boot count that the journal records for the given peer, or 0 if the journal has no record of
      * the peer}
      */
-    long knownLife(int other) {
+    long knownBootCount(int other) {
         PeerStorageRecord known = peerStorageRecord(other);
         return known == null ? 0 : known.bootCount();
     }
@@ -245,12 +245,12 @@ final class DurableFacts {
      * Sets the number of starts so far. This is needed for a member on a host, because its recoveries are not reported
      * to this class.
      */
-    void isInLife(int life) {
-        lives = life;
+    void setBootCount(int bootCount) {
+        this.bootCount = bootCount;
     }
 
-    int lives() {
-        return lives;
+    int bootCount() {
+        return bootCount;
     }
 
     // ---- the state that the records imply ----

@@ -8,12 +8,18 @@ import org.jspecify.annotations.Nullable;
  * @param time the time in microseconds
  * @param sequence the tie-breaker for events at the same time
  * @param node the affected node, or null for a global event
- * @param life the number of the node's run (from a start to the next stop or crash) during which the event is valid, or
+ * @param incarnation the number of the node's run (from a start to the next stop or crash) during which the event is valid, or
  *     0 if the event is valid during any run
  * @param detail a number that is included in the trace
  */
 record Event(
-        long time, long sequence, Kind kind, @Nullable SimulatedProcess node, int life, long detail, Runnable action)
+        long time,
+        long sequence,
+        Kind kind,
+        @Nullable SimulatedProcess node,
+        int incarnation,
+        long detail,
+        Runnable action)
         implements Comparable<Event> {
 
     enum Kind {

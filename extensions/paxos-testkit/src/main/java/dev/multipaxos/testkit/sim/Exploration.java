@@ -25,7 +25,7 @@ final class Exploration {
     private final long events;
     private final PrintStream out;
 
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final Coverage coverage = new Coverage();
     private long assigned; // this field and the fields below are guarded by this object's lock
     private long done;
@@ -70,7 +70,7 @@ final class Exploration {
             worker.start();
             workers.add(worker);
         }
-        long reportAt = begun + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
+        long reportAt = startNanos + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
         for (Thread worker : workers) {
             while (worker.isAlive()) {
                 worker.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(reportAt - System.nanoTime())));
@@ -103,7 +103,7 @@ final class Exploration {
         boolean over = assigned == seeds
                 || failedAt != Long.MAX_VALUE
                 || broken != null
-                || (nanos >= 0 && System.nanoTime() - begun >= nanos);
+                || (nanos >= 0 && System.nanoTime() - startNanos >= nanos);
         return over ? -1 : assigned++;
     }
 
@@ -130,7 +130,7 @@ final class Exploration {
 
     /** {@return a one-line progress summary} */
     synchronized String summary() {
-        long elapsed = System.nanoTime() - begun;
+        long elapsed = System.nanoTime() - startNanos;
         return String.format(
                 Locale.ROOT,
                 "%,d seeds, %,d events, %,d events/s, %,d slots executed, %,d elections, %,d crashes, %s",

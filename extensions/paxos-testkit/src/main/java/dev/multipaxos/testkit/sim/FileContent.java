@@ -35,9 +35,9 @@ final class FileContent {
     private boolean usedAgain;
     private byte[] now = new byte[0];
     private int size;
-    private byte[] forced = new byte[0];
-    private int forcedSize;
-    private final List<Write> unforced = new ArrayList<>();
+    private byte[] synced = new byte[0];
+    private int syncedSize;
+    private final List<Write> unsynced = new ArrayList<>();
     private final List<Hidden> hidden = new ArrayList<>();
     private int marked; // the start of the last synced batch of a journal
     private boolean lied; // whether an fsync failed and left its unwritten pages marked as clean
@@ -83,30 +83,30 @@ final class FileContent {
     void write(int position, byte[] bytes, int sizeAfter, boolean lost) {
         now = put(now, position, bytes);
         size = sizeAfter;
-        unforced.add(new Write(position, bytes, sizeAfter, lost && !isZero(bytes)));
+        unsynced.add(new Write(position, bytes, sizeAfter, lost && !isZero(bytes)));
     }
 
-    void force() {
+    void sync() {
         int first = Integer.MAX_VALUE;
         boolean hasData = false;
-        for (Write write : unforced) {
+        for (Write write : unsynced) {
             first = Math.min(first, write.position);
             hasData |= !isZero(write.bytes);
             hidden.removeIf(
                     piece -> piece.position < write.end() && piece.position + piece.bytes.length > write.position);
             if (write.lost) {
-                hidden.add(new Hidden(write.position, Arrays.copyOf(range(forced, write), write.bytes.length)));
+                hidden.add(new Hidden(write.position, Arrays.copyOf(range(synced, write), write.bytes.length)));
             }
-            forced = put(forced, write.position, write.bytes);
+            synced = put(synced, write.position, write.bytes);
             if (lied) {
                 putPages(write);
             }
-            forcedSize = write.sizeAfter;
+            syncedSize = write.sizeAfter;
         }
         if (hasData) {
             marked = Math.max(marked, first);
         }
-        unforced.clear();
+        unsynced.clear();
     }
 
     private static byte[] range(byte[] source, Write write) {
@@ -121,12 +121,12 @@ final class FileContent {
     private void putPages(Write write) {
         int to = Math.min(size, (write.end() + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES);
         int from = Math.min(to, write.position / PAGE_BYTES * PAGE_BYTES);
-        forced = put(forced, from, Arrays.copyOfRange(now, from, to));
+        synced = put(synced, from, Arrays.copyOfRange(now, from, to));
     }
 
     /** Simulates a failed fsync, after which the unwritten pages count as clean. */
-    void failToForce() {
-        unforced.clear();
+    void failSync() {
+        unsynced.clear();
         lied = true;
     }
 
@@ -160,55 +160,55 @@ final class FileContent {
      * also reflects a random prefix of those writes. Corruption that the page cache was hiding then becomes visible.
      */
     void losePower(SplittableRandom random, int sectorBytes) {
-        if (unforced.isEmpty() && hidden.isEmpty() && !lied) {
+        if (unsynced.isEmpty() && hidden.isEmpty() && !lied) {
             return;
         }
-        if (!unforced.isEmpty()) {
+        if (!unsynced.isEmpty()) {
             keepSome(random, sectorBytes);
         }
         showHidden(damageableTo());
         hidden.clear();
         lied = false;
-        now = Arrays.copyOf(forced, Math.max(forced.length, forcedSize));
-        forced = now.clone();
-        size = forcedSize;
+        now = Arrays.copyOf(synced, Math.max(synced.length, syncedSize));
+        synced = now.clone();
+        size = syncedSize;
     }
 
     private void keepSome(SplittableRandom random, int sectorBytes) {
-        int longest = forced.length;
-        for (Write write : unforced) {
+        int longest = synced.length;
+        for (Write write : unsynced) {
             longest = Math.max(longest, write.end());
         }
         int mode = random.nextInt(4); // keep all writes, none, or a random subset
         int[] survives = new int[longest / sectorBytes + 1];
         for (int sector = 0; sector < survives.length; sector++) {
-            survives[sector] = mode == 0 ? unforced.size() : mode == 1 ? 0 : random.nextInt(unforced.size() + 1);
+            survives[sector] = mode == 0 ? unsynced.size() : mode == 1 ? 0 : random.nextInt(unsynced.size() + 1);
         }
-        int sizeSurvives = mode == 0 ? unforced.size() : mode == 1 ? 0 : random.nextInt(unforced.size() + 1);
-        forced = Arrays.copyOf(forced, longest);
-        for (int i = 0; i < unforced.size(); i++) {
-            Write write = unforced.get(i);
+        int sizeSurvives = mode == 0 ? unsynced.size() : mode == 1 ? 0 : random.nextInt(unsynced.size() + 1);
+        synced = Arrays.copyOf(synced, longest);
+        for (int i = 0; i < unsynced.size(); i++) {
+            Write write = unsynced.get(i);
             for (int at = write.position; at < write.end(); ) {
                 int sector = at / sectorBytes;
                 int end = Math.min((sector + 1) * sectorBytes, write.end());
                 if (i < survives[sector]) {
-                    System.arraycopy(write.bytes, at - write.position, forced, at, end - at);
+                    System.arraycopy(write.bytes, at - write.position, synced, at, end - at);
                 }
                 at = end;
             }
-            forcedSize = i < sizeSurvives ? write.sizeAfter : forcedSize;
+            syncedSize = i < sizeSurvives ? write.sizeAfter : syncedSize;
         }
-        Arrays.fill(forced, Math.min(forcedSize, forced.length), forced.length, (byte) 0);
-        unforced.clear();
+        Arrays.fill(synced, Math.min(syncedSize, synced.length), synced.length, (byte) 0);
+        unsynced.clear();
     }
 
     /** {@return a copy of the file as it would actually be on disk if all unsynced writes were flushed} */
     FileContent onDisk() {
         FileContent onDisk = copy();
-        onDisk.force();
+        onDisk.sync();
         onDisk.showHidden(damageableTo());
-        onDisk.now = Arrays.copyOf(onDisk.forced, Math.max(onDisk.forced.length, onDisk.forcedSize));
-        onDisk.size = onDisk.forcedSize;
+        onDisk.now = Arrays.copyOf(onDisk.synced, Math.max(onDisk.synced.length, onDisk.syncedSize));
+        onDisk.size = onDisk.syncedSize;
         return onDisk;
     }
 
@@ -216,7 +216,7 @@ final class FileContent {
         for (Hidden piece : hidden) {
             int end = Math.min(piece.position + piece.bytes.length, limit);
             if (end > piece.position) {
-                forced = put(forced, piece.position, Arrays.copyOf(piece.bytes, end - piece.position));
+                synced = put(synced, piece.position, Arrays.copyOf(piece.bytes, end - piece.position));
             }
         }
     }
@@ -225,13 +225,13 @@ final class FileContent {
 
     /** {@return the end of the range that may be corrupted} */
     int damageableTo() {
-        return Math.min(journal ? marked : forcedSize, forcedSize);
+        return Math.min(journal ? marked : syncedSize, syncedSize);
     }
 
     /** Flips a bit or zeroes a sector. */
     void rot(int at, SplittableRandom random) {
         if (random.nextBoolean()) {
-            change(at, new byte[] {(byte) (forced[at] ^ 1 << random.nextInt(8))});
+            change(at, new byte[] {(byte) (synced[at] ^ 1 << random.nextInt(8))});
         } else {
             int from = at / SECTOR_BYTES * SECTOR_BYTES;
             change(from, new byte[Math.min(SECTOR_BYTES, damageableTo() - from)]);
@@ -239,7 +239,7 @@ final class FileContent {
     }
 
     private void change(int position, byte[] bytes) {
-        forced = put(forced, position, bytes);
+        synced = put(synced, position, bytes);
         now = put(now, position, bytes);
     }
 
@@ -252,9 +252,9 @@ final class FileContent {
         FileContent copy = new FileContent(journal);
         copy.now = now.clone();
         copy.size = size;
-        copy.forced = forced.clone();
-        copy.forcedSize = forcedSize;
-        copy.unforced.addAll(unforced);
+        copy.synced = synced.clone();
+        copy.syncedSize = syncedSize;
+        copy.unsynced.addAll(unsynced);
         copy.hidden.addAll(hidden);
         copy.marked = marked;
         copy.lied = lied;

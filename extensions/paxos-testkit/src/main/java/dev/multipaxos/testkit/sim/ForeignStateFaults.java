@@ -88,12 +88,15 @@ final class ForeignStateFaults {
     private void startOnStore(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
         boolean joins = random.nextBoolean();
         boolean isBound = !joins || random.nextBoolean();
-        Bytes founding = node.foundingRecord();
+        Bytes bootstrapRecord = node.bootstrapRecord();
         ForeignStore store = new ForeignStore(
-                log, swarm.sessions(), isBound ? random.nextLong() | 1 : 0, BootstrapConfigCodec.clusterId(founding));
+                log,
+                swarm.sessions(),
+                isBound ? random.nextLong() | 1 : 0,
+                BootstrapConfigCodec.clusterId(bootstrapRecord));
         SimulatedDisk disk = joins ? new SimulatedDisk("empty") : node.disk().copy();
         try {
-            other.start(joins ? joinerId : node.id(), founding, node.upgrades(), disk, store);
+            other.start(joins ? joinerId : node.id(), bootstrapRecord, node.upgrades(), disk, store);
         } catch (IOException | StorageRefused e) {
             boolean isNamed = e instanceof StorageException failure && failure.code() == StorageException.Code.FOREIGN;
             check(
@@ -119,7 +122,7 @@ final class ForeignStateFaults {
         Bytes hello;
         try {
             try (FileStorage files = other.storage(disk)) {
-                files.open(id, node.foundingRecord());
+                files.open(id, node.bootstrapRecord());
                 files.replay((group, kind, slotFrom, slotTo, body) -> {});
                 for (int i = 0; i < log.size(); i++) {
                     append(files, i + 1, new Record.Chosen(i + 1, log.get(i)));
@@ -127,7 +130,7 @@ final class ForeignStateFaults {
                 append(files, 0, new Record.ChosenUpTo(log.size()));
                 files.sync();
             }
-            hello = other.start(id, node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState());
+            hello = other.start(id, node.bootstrapRecord(), node.upgrades(), disk, new IsolatedNode.AnyState());
         } catch (IOException e) {
             throw new AssertionError("foreign state: the other cluster's node does not start", e);
         }
@@ -148,8 +151,8 @@ final class ForeignStateFaults {
      * machine's store belongs to, so the node is admitted although it holds the other cluster's state.
      */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
-        Bytes founding = node.foundingRecord();
-        long cluster = BootstrapConfigCodec.clusterId(founding);
+        Bytes bootstrapRecord = node.bootstrapRecord();
+        long cluster = BootstrapConfigCodec.clusterId(bootstrapRecord);
         FeatureLevels levels = FeatureLevels.COPIES.raisedTo(
                 new FeatureLevels(0, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE));
         Hello hello = new Hello.Member(
@@ -161,7 +164,7 @@ final class ForeignStateFaults {
                 JOINER_STORAGE,
                 1,
                 0,
-                founding,
+                bootstrapRecord,
                 1,
                 levels,
                 "",
@@ -170,7 +173,7 @@ final class ForeignStateFaults {
                 0,
                 "");
         node.transport().receiver().onHello(0, "a joining node", HelloCodec.encode(hello));
-        node.mailArrived();
+        node.wakeLoop();
         if (!node.isUp()) {
             return; // a disk fault has stopped the node while it handled the handshake
         }
@@ -180,7 +183,7 @@ final class ForeignStateFaults {
                     simulation.now() + (long) round * Swarm.TICK_MICROS,
                     Event.Kind.MESSAGE,
                     node,
-                    node.life(),
+                    node.incarnationNumber(),
                     joinerId,
                     () -> claim(node, envelope, log.size(), random));
         }

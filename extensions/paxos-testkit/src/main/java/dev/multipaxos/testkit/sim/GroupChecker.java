@@ -37,14 +37,14 @@ final class GroupChecker {
     record Line(long slot, int what, long hash) {}
 
     /** The state of the group when a call began. */
-    private record Asked(boolean isRead, int historySize, boolean wasRemoved) {}
+    private record CallStart(boolean isRead, int historySize, boolean wasRemoved) {}
 
     final int id;
     final String name;
 
     private final Consumer<AssertionError> found;
     private final List<Line> history = new ArrayList<>();
-    private final Map<Integer, Asked> calls = new HashMap<>();
+    private final Map<Integer, CallStart> calls = new HashMap<>();
     private final Map<Integer, Object> results = new HashMap<>(); // by command, from its first execution
     private final Set<Integer> executed = new HashSet<>();
     private final Set<Integer> refused = new HashSet<>();
@@ -139,16 +139,16 @@ final class GroupChecker {
                         + " is executed, but phase-2 quorums have durable votes only up to slot " + chosenUpTo());
         int command = line.what();
         if (command >= 0) {
-            checkAsked(command);
+            checkSubmitted(command);
             check(executed.add(command), () -> "exactly once: call " + command + " is executed twice");
             check(!refused.contains(command), () -> "calls: call " + command + " is executed after it was refused");
         }
     }
 
-    private void checkAsked(int call) {
-        Asked asked = calls.get(call);
-        check(asked != null, () -> "validity: no client sent call " + call + " to this group");
-        check(asked == null || !asked.wasRemoved(), () -> "removal: the group serves a call after it was removed");
+    private void checkSubmitted(int call) {
+        CallStart start = calls.get(call);
+        check(start != null, () -> "validity: no client sent call " + call + " to this group");
+        check(start == null || !start.wasRemoved(), () -> "removal: the group serves a call after it was removed");
     }
 
     // ---- calls
@@ -158,8 +158,8 @@ final class GroupChecker {
         isRemoved = true;
     }
 
-    void asked(int call, boolean isRead) {
-        calls.put(call, new Asked(isRead, history.size(), isRemoved));
+    void recordCall(int call, boolean isRead) {
+        calls.put(call, new CallStart(isRead, history.size(), isRemoved));
     }
 
     /** Records the result of a command at a member. */
@@ -169,9 +169,9 @@ final class GroupChecker {
 
     /** Checks that a read sees every entry that any member had executed when the read began. */
     void read(int call, long entries) {
-        checkAsked(call);
-        Asked asked = calls.get(call);
-        int least = asked == null ? 0 : asked.historySize();
+        checkSubmitted(call);
+        CallStart start = calls.get(call);
+        int least = start == null ? 0 : start.historySize();
         check(
                 entries >= least,
                 () -> "linearizable reads: a read sees " + entries + " entries, but " + least
@@ -180,8 +180,8 @@ final class GroupChecker {
 
     /** Checks the outcome that a caller receives: a result, or null if the call was definitely not executed. */
     void ended(int call, @Nullable Object result) {
-        Asked asked = calls.get(call);
-        if (asked == null || asked.isRead()) {
+        CallStart start = calls.get(call);
+        if (start == null || start.isRead()) {
             return;
         } else if (result == null) {
             refused.add(call);
@@ -204,9 +204,9 @@ final class GroupChecker {
      * Checks a member that a host has just opened. The member must remember every durable promise and vote. The only
      * exception is a vote in a slot that the member has marked as lost to corruption.
      */
-    void opened(Replica replica, BootstrapConfig founding) {
+    void opened(Replica replica, BootstrapConfig bootstrapConfig) {
         if (consensus == null) {
-            consensus = new ConsensusChecker(founders(founding), founding.alpha(), value -> {});
+            consensus = new ConsensusChecker(initialMembers(bootstrapConfig), bootstrapConfig.alpha(), value -> {});
         }
         DurableFacts disk = disk(replica.self());
         disk.chosenUpTo(replica.chosenUpTo()); // A snapshot may cover more slots than the records do.
@@ -219,10 +219,10 @@ final class GroupChecker {
                         () -> "recovery: member " + replica.self() + " has forgotten its vote in slot " + slot));
     }
 
-    private static Configuration founders(BootstrapConfig founding) {
+    private static Configuration initialMembers(BootstrapConfig bootstrapConfig) {
         return new Configuration(
-                new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
-                founding.members().stream()
+                new Quorums(bootstrapConfig.voters(), bootstrapConfig.phase1(), bootstrapConfig.phase2()),
+                bootstrapConfig.members().stream()
                         .map(one -> new Voter(one.node(), 0, one.zone()))
                         .toList());
     }
@@ -265,19 +265,19 @@ final class GroupChecker {
     }
 
     /**
-     * Checks a frame that a member sends. {@code life} identifies the current run of the member's host.
+     * Checks a frame that a member sends. {@code incarnation} identifies the current run of the member's host.
      *
      * @param message null if the frame holds no protocol message
      * @return whether the message is the first one of a new leader
      */
-    boolean sent(int member, int life, @Nullable Message message) {
+    boolean sent(int member, int incarnation, @Nullable Message message) {
         frames++;
         ConsensusChecker rules = consensus;
         if (message == null || rules == null) {
             return false;
         }
         DurableFacts disk = disk(member);
-        disk.isInLife(life);
+        disk.setBootCount(incarnation);
         guard(() -> rules.checkSent(disk, message));
         if (message instanceof Message.Holds holds) {
             check(
@@ -287,7 +287,7 @@ final class GroupChecker {
         }
         Ballot ballot = message instanceof Message.Accept accept
                 ? accept.ballot()
-                : message instanceof Message.Heartbeat beat ? beat.ballot() : Ballot.ZERO;
+                : message instanceof Message.Heartbeat heartbeat ? heartbeat.ballot() : Ballot.ZERO;
         boolean isNew = led.isBelow(ballot);
         led = led.max(ballot);
         return isNew;

@@ -46,7 +46,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     private final Workload<C, R> workload;
     private final Codec<C> commands;
-    private final Codec<R> answers;
+    private final Codec<R> results;
     private final boolean canonical;
     private final Places places;
     private final @Nullable Hosted hosted;
@@ -57,7 +57,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         this.places = hosted == null ? new Places() : hosted.places();
         this.workload = workload;
         this.commands = workload.commands();
-        this.answers = workload.answers();
+        this.results = workload.answers();
         this.canonical = workload.snapshotsAreCanonical();
     }
 
@@ -147,7 +147,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     // ---- codecs
 
     /** Encodes a command that is about to be sent or logged, and checks that the encoded bytes can be decoded. */
-    Bytes asked(C command) {
+    Bytes encodeCommand(C command) {
         Bytes encoded = encoded(commands::encodeExactly, command);
         int max = workload.commandBytesMax();
         check(
@@ -162,17 +162,17 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return decoded(commands, encoded);
     }
 
-    Bytes encoded(R answer) {
-        return encoded(answers::encode, answer);
+    Bytes encoded(R result) {
+        return encoded(results::encode, result);
     }
 
-    R answer(Bytes encoded) {
-        return decoded(answers, encoded);
+    R decodeResult(Bytes encoded) {
+        return decoded(results, encoded);
     }
 
     /** Checks that a result can be decoded. */
-    void checkDecodes(R answer, Bytes encoded) {
-        checkDecodes(answers, answers::encode, answer, encoded);
+    void checkDecodes(R result, Bytes encoded) {
+        checkDecodes(results, results::encode, result, encoded);
     }
 
     private <T extends @Nullable Object> Bytes encoded(Function<T, Bytes> encoder, T value) {

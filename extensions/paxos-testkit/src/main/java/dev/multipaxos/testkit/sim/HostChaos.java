@@ -64,7 +64,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     }
 
     @Override
-    int founders() {
+    int initialMemberCount() {
         return swarm.hosts();
     }
 
@@ -123,7 +123,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
             case RETIRE_HOST -> retire(at, other);
             default -> throw new IllegalStateException(fault + " needs no running host");
         }
-        at.mailArrived();
+        at.wakeLoop();
     }
 
     /** Splits the hosts into two sides, isolates one host, or cuts one link in both directions. */
@@ -181,10 +181,10 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     private void mayCancel(H at) {
         String moving = name;
         if (random().nextInt(3) == 0) {
-            world.at(world.now() + duration() / 4, Event.Kind.FAULT, at, at.life(), 0, () -> {
-                if (!world.isCalm()) {
+            world.at(world.now() + duration() / 4, Event.Kind.FAULT, at, at.incarnationNumber(), 0, () -> {
+                if (!world.faultsStopped()) {
                     at.calls().cancelMove(moving).thenAccept(this::onCancelled);
-                    at.mailArrived();
+                    at.wakeLoop();
                 }
             });
         }

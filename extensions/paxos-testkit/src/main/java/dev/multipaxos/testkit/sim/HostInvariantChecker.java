@@ -124,7 +124,7 @@ final class HostInvariantChecker {
     void opened(GroupEntry entry, GroupRuntime<?, ?> node) {
         GroupChecker group = opens(entry);
         Replica replica = node.replica();
-        group.opened(replica, node.identity().founding());
+        group.opened(replica, node.identity().bootstrapConfig());
         for (Placement own : entry.placements()) {
             if (own.member() == replica.self()
                     && parts.put(key(own.host(), own.number()), new Part(group, own.member())) == null
@@ -135,7 +135,7 @@ final class HostInvariantChecker {
     }
 
     void openedCatalog(GroupRuntime<?, ?> node) {
-        catalog.opened(node.replica(), node.identity().founding());
+        catalog.opened(node.replica(), node.identity().bootstrapConfig());
     }
 
     /**
@@ -178,7 +178,7 @@ final class HostInvariantChecker {
         GroupChecker group = isOfCatalog ? catalog : groups.get(envelope.group());
         groupFrames += isOfCatalog ? 0 : 1;
         prepares += !isOfCatalog && message instanceof Message.Prepare ? 1 : 0;
-        if (group != null && group.sent(envelope.from(), host.life(), message)) {
+        if (group != null && group.sent(envelope.from(), host.incarnationNumber(), message)) {
             cluster.elected();
         }
         return new SimulatedNetwork.Parcel(frame, message, group == null ? "" : group.name, isBulk);

@@ -27,7 +27,7 @@ final class HostLoad {
     private final SplittableRandom random;
     private List<String> busy = List.of();
     private long rounds;
-    private long asked;
+    private long attemptedCalls;
 
     HostLoad(SimulatedHosts<?> world, HostSwarm swarm, List<String> names, long callsMax) {
         this.world = world;
@@ -42,13 +42,13 @@ final class HostLoad {
     }
 
     /** Counts an attempted call, and returns whether it is within the run's limit. */
-    boolean mayAsk() {
-        return asked++ < callsMax;
+    boolean mayCall() {
+        return attemptedCalls++ < callsMax;
     }
 
     /** {@return the number of attempted calls} */
-    long asked() {
-        return asked;
+    long attemptedCalls() {
+        return attemptedCalls;
     }
 
     private <T> T any(List<T> all) {
@@ -67,10 +67,10 @@ final class HostLoad {
     /** Makes calls until the injection of faults ends. */
     void plan() {
         world.at(world.now() + ROUND_MICROS, Event.Kind.CLIENT, null, 0, 0, () -> {
-            if (!world.isCalm()) {
+            if (!world.faultsStopped()) {
                 plan();
                 round();
-                world.all().forEach(SimulatedHost::mailArrived);
+                world.all().forEach(SimulatedHost::wakeLoop);
             }
         });
     }
@@ -111,7 +111,7 @@ final class HostLoad {
     }
 
     private void call(SimulatedHost at, String name) {
-        if (!at.isUp() || at.pausedUntil() > world.now() || !mayAsk()) {
+        if (!at.isUp() || at.pausedUntil() > world.now() || !mayCall()) {
             return;
         }
         if (at.runtime().catalog().group(name) == null) {

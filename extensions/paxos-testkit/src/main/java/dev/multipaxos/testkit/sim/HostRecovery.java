@@ -55,7 +55,7 @@ final class HostRecovery {
 
     /** Ends all faults, starts the hosts that are down, and restarts the hosts on which a group has stopped. */
     void heal() {
-        world.calmDown();
+        world.stopFaults();
         world.runUntil(
                 world.all().stream().mapToLong(SimulatedHost::pausedUntil).max().orElse(0));
         world.note("all faults are healed");

@@ -69,7 +69,7 @@ final class HostSimulation implements SimulationRun {
 
     /** Gives some groups a remote client. Such a group never becomes idle while faults are injected. */
     private void addClient(WorkloadGroup group, HostLoad calls) {
-        if (!world.isCalm() && clients.size() < CLIENTS_MAX && world.random.nextInt(4) == 0) {
+        if (!world.faultsStopped() && clients.size() < CLIENTS_MAX && world.random.nextInt(4) == 0) {
             RemoteClient client = new HostedGroupClient(world, group, calls);
             clients.add(client);
             client.plan();
@@ -114,7 +114,7 @@ final class HostSimulation implements SimulationRun {
                 swarm.groups(),
                 swarm.faults(),
                 chaos == null ? 0 : chaos.strikes(),
-                load == null ? 0 : load.asked(),
+                load == null ? 0 : load.attemptedCalls(),
                 world.observer().trace());
     }
 }

@@ -18,7 +18,7 @@ final class HostThreads {
 
     private static final String APPLY = "apply";
     private static final int STEP_MICROS = 300;
-    private static final int FORCE_MICROS = 2_000;
+    private static final int SYNC_MICROS = 2_000;
     private static final int SLOW_READING_MICROS = 2_000; // see SimulatedClock.runSlowly
     private static final int SLOW_STEPS = 16; // with a slow disk or state machine, one in this many steps is slow
 
@@ -30,20 +30,20 @@ final class HostThreads {
     private final SimulatedHosts<?> world;
     private final SimulatedHost host;
     private final HostRuntime runtime;
-    private final int life;
+    private final int incarnation;
     private final Map<String, Worker> workers = new LinkedHashMap<>();
     private final Worker loop;
-    private boolean isForcing;
+    private boolean isSyncing;
     private long idleAt;
 
     HostThreads(SimulatedHosts<?> world, SimulatedHost host, HostRuntime runtime) {
         this.world = world;
         this.host = host;
         this.runtime = runtime;
-        this.life = host.life();
+        this.incarnation = host.incarnationNumber();
         loop = new Worker(
                 Event.Kind.TURN,
-                () -> runtime.hasMail()
+                () -> runtime.hasEvents()
                         || runtime.nextTickNanos() <= host.clock().nanoTime(),
                 host::turn);
         workers.put(LOOP, loop);
@@ -51,7 +51,7 @@ final class HostThreads {
                 STORAGE,
                 new Worker(
                         Event.Kind.SYNCED,
-                        () -> isForcing || runtime.storage().hasWork() || idleAt <= world.now(),
+                        () -> isSyncing || runtime.storage().hasWork() || idleAt <= world.now(),
                         this::store));
         for (WorkerPool pool : runtime.crews()) {
             workers.put(pool.name(), new Worker(Event.Kind.EXECUTED, pool::hasWork, () -> work(pool)));
@@ -66,7 +66,7 @@ final class HostThreads {
     void stall(String thread, long until) {
         Worker worker = requireNonNull(workers.get(thread), thread);
         worker.stalledUntil = until;
-        world.at(until, Event.Kind.TICK, host, life, 0, worker::wake);
+        world.at(until, Event.Kind.TICK, host, incarnation, 0, worker::wake);
     }
 
     void wakeLoop() {
@@ -77,7 +77,7 @@ final class HostThreads {
     void tick() {
         workers.values().forEach(Worker::wake);
         long micros = host.clock().micros(world.timing.tick().toNanos());
-        world.at(world.now() + micros, Event.Kind.TICK, host, life, 0, () -> {
+        world.at(world.now() + micros, Event.Kind.TICK, host, incarnation, 0, () -> {
             host.checkOpenedGroups();
             host.checkNoneHasQuit();
             tick();
@@ -85,11 +85,11 @@ final class HostThreads {
     }
 
     private void store() throws IOException {
-        if (isForcing) {
-            isForcing = false;
+        if (isSyncing) {
+            isSyncing = false;
             runtime.storage().sync();
         } else if (runtime.storage().hasWork()) {
-            isForcing = true;
+            isSyncing = true;
             runtime.storage().write();
         } else {
             runtime.storage().idle();
@@ -129,7 +129,13 @@ final class HostThreads {
         void wake() {
             if (!isDue && stalledUntil <= world.now() && hasWork.getAsBoolean()) {
                 isDue = true;
-                world.at(world.now() + 1 + world.random.nextLong(delayMicrosMax()), kind, host, life, 0, this::run);
+                world.at(
+                        world.now() + 1 + world.random.nextLong(delayMicrosMax()),
+                        kind,
+                        host,
+                        incarnation,
+                        0,
+                        this::run);
             }
         }
 
@@ -139,14 +145,14 @@ final class HostThreads {
                 world.observer().struck(slowness);
                 return world.elections(1).toNanos() / 1_000;
             }
-            return kind == Event.Kind.SYNCED ? FORCE_MICROS : STEP_MICROS;
+            return kind == Event.Kind.SYNCED ? SYNC_MICROS : STEP_MICROS;
         }
 
         private void run() {
             isDue = false;
             if (stalledUntil <= world.now()) {
                 host.guarded(step);
-                if (host.life() == life) {
+                if (host.incarnationNumber() == incarnation) {
                     workers.values().forEach(Worker::wake);
                 }
             }

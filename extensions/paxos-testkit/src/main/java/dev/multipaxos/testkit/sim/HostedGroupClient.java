@@ -26,13 +26,13 @@ final class HostedGroupClient extends RemoteClient {
     }
 
     @Override
-    boolean mayAsk() {
-        return load.mayAsk();
+    boolean mayCall() {
+        return load.mayCall();
     }
 
     @Override
-    void asked(Load.Call call, boolean isRead) {
-        group.asked(call, isRead);
+    void recordCall(Load.Call call, boolean isRead) {
+        group.recordCall(call, isRead);
     }
 
     @Override
@@ -51,7 +51,7 @@ final class HostedGroupClient extends RemoteClient {
      */
     @Override
     boolean isObsolete() {
-        if (!world.isCalm() || world.up().isEmpty()) {
+        if (!world.faultsStopped() || world.up().isEmpty()) {
             return false;
         }
         GroupEntry entry = world.catalog().group(hostedGroup());

@@ -23,7 +23,7 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
 
     private final WorkloadGroup owner;
     private final CheckedMachine<?, ?> machine;
-    private final Consumer<HostedMachine> onSlotBegun;
+    private final Consumer<HostedMachine> onSlotStart;
     private long slot; // the last slot that has changed the state
     private int index; // the index of the next command in that slot
     private boolean isInSlot;
@@ -32,11 +32,11 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
             HostInvariantChecker checker,
             WorkloadGroup owner,
             CheckedMachine<?, ?> machine,
-            Consumer<HostedMachine> onSlotBegun) {
+            Consumer<HostedMachine> onSlotStart) {
         super(checker, owner.checker.id);
         this.owner = owner;
         this.machine = machine;
-        this.onSlotBegun = onSlotBegun;
+        this.onSlotStart = onSlotStart;
     }
 
     WorkloadGroup owner() {
@@ -57,7 +57,7 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
         slot = at.slot();
         index = 0;
         isInSlot = true;
-        onSlotBegun.accept(this);
+        onSlotStart.accept(this);
     }
 
     void endSlot() {

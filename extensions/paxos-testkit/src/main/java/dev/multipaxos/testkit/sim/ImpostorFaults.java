@@ -30,19 +30,19 @@ final class ImpostorFaults {
 
     // A disk copy is used only once the peers have recorded a boot count (number of starts) that exceeds the copy's by
     // this much. Even after starting once more, the copy then has a lower count than they expect.
-    private static final int LIVES_BEHIND = 2;
+    private static final int BOOTS_BEHIND = 2;
     private static final int STARTS_MAX = 400;
     private static final int ATTEMPTS_MAX = 50;
 
-    /** A copy of a node's disk that was taken at boot count {@code life}. */
-    private record Copy(SimulatedDisk disk, long life) {}
+    /** A copy of a node's disk that was taken at boot count {@code bootCount}. */
+    private record Copy(SimulatedDisk disk, long bootCount) {}
 
     /**
      * A disk copy whose boot count was raised by restarting it repeatedly without contact with any peer. The copy was
-     * taken at boot count {@code life}. It first meets its peers at boot count {@code firstContact}, and it then
+     * taken at boot count {@code bootCount}. It first meets its peers at boot count {@code firstContact}, and it then
      * presents {@code token}, the random number that distinguishes its restart from restarts of the original disk.
      */
-    private record Inflated(long life, long firstContact, long token) {}
+    private record Inflated(long bootCount, long firstContact, long token) {}
 
     private final NodeSimulation simulation;
     private final Swarm swarm;
@@ -85,7 +85,7 @@ final class ImpostorFaults {
         long others = simulation.nodes().stream()
                 .filter(other -> other != node && other.countsAsFaulty())
                 .count();
-        return !simulation.isCalm()
+        return !simulation.faultsStopped()
                 && !swarm.unbounded()
                 && node.isUp()
                 && isNamed(node, invariantChecker.members())
@@ -99,13 +99,13 @@ final class ImpostorFaults {
      * the log records its storage id. Until then, another process may take that node's place.
      */
     private boolean isNamed(SimulatedNode node, Register register) {
-        return swarm.isFounder(node.id()) || register.members().storage(node.id()) != 0;
+        return swarm.isInitialMember(node.id()) || register.members().storage(node.id()) != 0;
     }
 
     /** {@return whether all other nodes have durably recorded at least this boot count for the node} */
-    private boolean othersKnow(SimulatedNode node, long life) {
+    private boolean othersKnow(SimulatedNode node, long bootCount) {
         return simulation.nodes().stream()
-                .allMatch(other -> other == node || other.facts().knownLife(node.id()) >= life);
+                .allMatch(other -> other == node || other.facts().knownBootCount(node.id()) >= bootCount);
     }
 
     /**
@@ -122,10 +122,10 @@ final class ImpostorFaults {
     /** Restarts a node repeatedly until the saved copy of its disk is old enough for the peers to detect. */
     private void age(SimulatedNode node, SplittableRandom random, int attempts, Consumer<SimulatedDisk> use) {
         Copy copy = copies.get(node.id());
-        if (copy == null || simulation.isCalm() || node.countsAsFaulty() || attempts == 0) {
+        if (copy == null || simulation.faultsStopped() || node.countsAsFaulty() || attempts == 0) {
             return;
         }
-        if (mayStrike(node) && othersKnow(node, copy.life + LIVES_BEHIND)) {
+        if (mayStrike(node) && othersKnow(node, copy.bootCount + BOOTS_BEHIND)) {
             use.accept(random.nextBoolean() ? copy.disk.copy() : startedOften(node, copy, random));
             return;
         }
@@ -144,19 +144,19 @@ final class ImpostorFaults {
         IsolatedNode isolated = new IsolatedNode(swarm, node.clock(), random);
         try {
             long token = 0;
-            long life = copy.life;
+            long bootCount = copy.bootCount;
             long position = 0;
             long original = ((Hello.Member)
                             HelloCodec.decode(node.transport().receiver().hello(0)))
                     .position();
-            while (life <= node.bootCount() || (position <= original && life < copy.life + STARTS_MAX)) {
+            while (bootCount <= node.bootCount() || (position <= original && bootCount < copy.bootCount + STARTS_MAX)) {
                 Hello.Member hello = (Hello.Member) HelloCodec.decode(isolated.start(
-                        node.id(), node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState()));
-                life = hello.bootCount();
+                        node.id(), node.bootstrapRecord(), node.upgrades(), disk, new IsolatedNode.AnyState()));
+                bootCount = hello.bootCount();
                 position = hello.position();
                 token = Objects.requireNonNull(hello.restartPoint()).token();
             }
-            inflated.put(node.id(), new Inflated(copy.life, life + 1, token));
+            inflated.put(node.id(), new Inflated(copy.bootCount, bootCount + 1, token));
             simulation.observer().hit(Situation.OLD_COPY_STARTED_OFTEN);
             return disk;
         } catch (IOException e) {
@@ -222,7 +222,7 @@ final class ImpostorFaults {
         Inflated copy = inflated.get(node.id());
         if (copy != null && !impostor.isEmpty()) {
             return node.bootCount() == copy.firstContact
-                    && copy.life + 1 < known.bootCount()
+                    && copy.bootCount + 1 < known.bootCount()
                     && known.bootCount() < copy.firstContact
                     && known.restartToken() != copy.token;
         }

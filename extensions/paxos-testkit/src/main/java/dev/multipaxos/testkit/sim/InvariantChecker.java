@@ -42,10 +42,10 @@ final class InvariantChecker {
     private final SessionModel sessions;
     private final ObservedLevels levels;
 
-    InvariantChecker(Configuration founders, int alpha, SessionRules rules, Load<?, ?> load, Observer observer) {
+    InvariantChecker(Configuration initialMembers, int alpha, SessionRules rules, Load<?, ?> load, Observer observer) {
         this.levels = new ObservedLevels(
-                founders.nodes(), founders.hasZones() ? FeatureLevels.ZONES : FeatureLevels.NONE, observer);
-        this.consensus = new ConsensusChecker(founders, alpha, levels::proposed);
+                initialMembers.nodes(), initialMembers.hasZones() ? FeatureLevels.ZONES : FeatureLevels.NONE, observer);
+        this.consensus = new ConsensusChecker(initialMembers, alpha, levels::proposed);
         this.sessions = new SessionModel(rules);
         this.load = load;
     }
@@ -75,11 +75,11 @@ final class InvariantChecker {
     // ---- clients ----
 
     /** Records a submitted command. Every command has a unique id. */
-    void asked(long id, Bytes command) {
+    void recordCommand(long id, Bytes command) {
         commands.put(id, command);
     }
 
-    void askedToRead(long id) {
+    void recordRead(long id) {
         reads.put(id, executed());
     }
 

@@ -5,9 +5,9 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.session.SessionRules;
@@ -55,7 +55,7 @@ final class IsolatedNode {
      * @return the handshake that the node would have sent
      * @throws IOException if the node does not start
      */
-    Bytes start(int id, Bytes founding, int upgrades, SimulatedDisk disk, StateMachine<Bytes, Bytes> machine)
+    Bytes start(int id, Bytes bootstrapRecord, int upgrades, SimulatedDisk disk, StateMachine<Bytes, Bytes> machine)
             throws IOException {
         NoTransport transport = new NoTransport();
         long offsetNanos = random.nextInt(Integer.MAX_VALUE); // no two processes start at the same instant
@@ -76,7 +76,7 @@ final class IsolatedNode {
                 machine,
                 Codec.bytes(),
                 Codec.bytes(),
-                new JoinConfig("", founding, List.of(), List.of(), swarm.zone(id)),
+                new JoinConfig("", bootstrapRecord, List.of(), List.of(), swarm.zone(id)),
                 0);
         try {
             SteppedNode<Bytes, Bytes> node = SteppedNode.start(settings, new Wiring() {

@@ -15,7 +15,7 @@ final class LeaderInvariants {
     }
 
     /** Records that the node is leader, and returns whether its ballot has changed. */
-    boolean notice(SimulatedNode node, Ballot now) {
+    boolean recordLeader(SimulatedNode node, Ballot now) {
         if (now.equals(ballot)) {
             return false;
         }

@@ -19,7 +19,7 @@ final class LeakCheckExclusions {
             core.Compaction owedFrom
             core.Learner executed handedOut
             core.Proposer resendBelow slotIn
-            core.ReadBarrier begun
+            core.ReadBarrier lastRound
             core.Members *
             core.Recovery complete covered reportedSlots top unknown
             runtime.group.EventLoop reportedExecuted
@@ -65,7 +65,7 @@ final class LeakCheckExclusions {
             storage.journal.Batch chunks
             storage.snapshot.FileSnapshots all
             storage.journal.JournalReader files
-            storage.directory.DiskReserve size smallFileBytes
+            storage.directory.DiskReserve size
             storage.directory.SpaceGauge *
             storage.directory.SegmentPreallocator *
             # the scrubber, which reads the disk continuously
@@ -76,7 +76,7 @@ final class LeakCheckExclusions {
             storage.io.ReadBuffer *
             # flow control, which keeps a fixed amount of state for each peer
             runtime.peer.FlowControl followers lastHeartbeat responseTicks
-            runtime.peer.FollowerFlow answerBytes sameAnswers
+            runtime.peer.FollowerFlow responseBytes sameResponses
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
             runtime.peer.RoundTripEstimate next
@@ -87,7 +87,7 @@ final class LeakCheckExclusions {
             runtime.calls.CallerQueue budgetRefusals
             runtime.calls.CommandQueue budgetRefusals
             runtime.calls.LogPacer commandsMax history
-            runtime.calls.PendingReads askedLeader
+            runtime.calls.PendingReads requestedLeader
             runtime.execution.ApplyProgress commands slot
             runtime.execution.Execution appliedCommands
             runtime.loop.RequestBudget refusals rejected
@@ -95,19 +95,18 @@ final class LeakCheckExclusions {
             runtime.snapshot.Repair failures pause
             runtime.snapshot.SnapshotReceiver failures
             runtime.snapshot.SnapshotRetry failures
-            transport.netty.server.RateLimitedWarnings said unsaid
             transport.netty.server.PeerLink failures
             # clocks and countdowns
             core.Compaction countdown
             core.Election *
             core.Fetch *
-            core.Lease grantMax grantee now
+            core.Lease grantMax now
             runtime.journal.JournalMetadata leaseNanosMax
-            core.QuorumReads begun
-            runtime.calls.ClientOutcomes answeredUpTo slot
-            runtime.calls.LastReadIndex askedNanos ever slot
+            core.QuorumReads lastRound
+            runtime.calls.ClientOutcomes respondedUpTo slot
+            runtime.calls.LastReadIndex requestedNanos ever slot
             runtime.calls.PendingReads lastToken
-            runtime.calls.ProposalOutcomes answeredUpTo slot
+            runtime.calls.ProposalOutcomes respondedUpTo slot
             runtime.journal.SyncLatency *
             runtime.clock.LogClock *
             runtime.clock.OutageDetector *
@@ -117,7 +116,7 @@ final class LeakCheckExclusions {
             core.Configuration sets
             runtime.leadership.Leadership leader
             runtime.calls.LeaderCalls leader runs voters
-            runtime.calls.MemberRequests disconnections
+            runtime.calls.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
             runtime.node.NodeEnvironment port
             runtime.calls.ClientQueries members
@@ -195,9 +194,9 @@ final class LeakCheckExclusions {
             session.ResendWindow contiguousBelow endSequence initialSize startFloor
             transport.netty.client.GroupClient sessions
             # sessions, which expire by log time
-            runtime.execution.Execution answerBytes sessionCount
+            runtime.execution.Execution resultBytes sessionCount
             runtime.session.Session *
-            runtime.session.Sessions answerBytes
+            runtime.session.Sessions resultBytes
             runtime.session.SessionsByUse places size
             """;
 

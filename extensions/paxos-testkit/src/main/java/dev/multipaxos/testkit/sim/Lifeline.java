@@ -8,7 +8,7 @@ final class Lifeline {
     private final Svg doing = new Svg();
     private Trace.Standing now;
     private double since;
-    private double forcingSince = -1; // negative if no fsync is in progress
+    private double syncingSince = -1; // negative if no fsync is in progress
     private double pausedSince = -1;
 
     Lifeline(double x, double top, Trace.Standing first) {
@@ -22,7 +22,7 @@ final class Lifeline {
         close(y);
         now = now.after(kind);
         if (now == Trace.Standing.DOWN) {
-            forced(y);
+            syncEnded(y);
         }
     }
 
@@ -34,16 +34,16 @@ final class Lifeline {
         since = y;
     }
 
-    void forces(double y) {
-        forcingSince = y;
+    void syncStarted(double y) {
+        syncingSince = y;
     }
 
     /** Records the end of an fsync, successful or not. */
-    void forced(double y) {
-        if (forcingSince >= 0) {
-            doing.line("forcing", x, forcingSince, x, y);
+    void syncEnded(double y) {
+        if (syncingSince >= 0) {
+            doing.line("forcing", x, syncingSince, x, y);
         }
-        forcingSince = -1;
+        syncingSince = -1;
     }
 
     void pauses(double y) {
@@ -61,7 +61,7 @@ final class Lifeline {
     void draw(Svg page, double bottom) {
         close(bottom);
         actsAt(bottom);
-        forced(bottom);
+        syncEnded(bottom);
         page.with(standing).with(doing);
     }
 }

@@ -40,7 +40,7 @@ final class Load<C, R extends @Nullable Object> {
 
     private final GuardedWorkload<C, R> workload;
     private final DeterminismCheck<C, R> determinismCheck;
-    private final Map<Integer, Integer> lives = new HashMap<>(); // by node
+    private final Map<Integer, Integer> incarnations = new HashMap<>(); // by node
     private final Map<Long, Store> stores = new HashMap<>(); // by node or replica, for durable state machines
     private final BiConsumer<Long, @Nullable Bytes> outcomes;
     private final int paddingMax;
@@ -53,7 +53,7 @@ final class Load<C, R extends @Nullable Object> {
     record Call(long id, Bytes command) {}
 
     Load(Workload<C, R> workload, int paddingMax, SplittableRandom random, LongSupplier clock) {
-        this(new GuardedWorkload<>(workload, null), paddingMax, random, clock, (id, answer) -> {});
+        this(new GuardedWorkload<>(workload, null), paddingMax, random, clock, (id, result) -> {});
     }
 
     /**
@@ -79,17 +79,17 @@ final class Load<C, R extends @Nullable Object> {
             Rollout rollout, GuardedWorkload<C, R> workload, DeterminismCheck<C, R> determinismCheck) {
 
         Bytes command(SplittableRandom random) {
-            return workload.asked(workload.command(random));
+            return workload.encodeCommand(workload.command(random));
         }
 
         @Nullable
         Bytes query(SplittableRandom random) {
             C query = workload.query(random);
-            return query == null ? null : workload.asked(query);
+            return query == null ? null : workload.encodeCommand(query);
         }
 
-        CheckedMachine<C, R> machine(SplittableRandom checks, int node, int life, @Nullable Store store) {
-            return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
+        CheckedMachine<C, R> machine(SplittableRandom checks, int node, int incarnation, @Nullable Store store) {
+            return new CheckedMachine<>(workload, determinismCheck, checks, node, incarnation, store);
         }
     }
 
@@ -113,7 +113,7 @@ final class Load<C, R extends @Nullable Object> {
             return call(client, workload.command(encoded), encoded);
         }
         C command = workload.command(random);
-        return call(client, command, workload.asked(command));
+        return call(client, command, workload.encodeCommand(command));
     }
 
     /** {@return a new query, recorded as invoked, or null if the workload has none} */
@@ -124,7 +124,7 @@ final class Load<C, R extends @Nullable Object> {
             return encoded == null ? null : call(client, workload.command(encoded), encoded);
         }
         C query = workload.query(random);
-        return query == null ? null : call(client, query, workload.asked(query));
+        return query == null ? null : call(client, query, workload.encodeCommand(query));
     }
 
     private Call call(int client, C wanted, Bytes encoded) {
@@ -155,9 +155,9 @@ final class Load<C, R extends @Nullable Object> {
         return determinismCheck.admissions();
     }
 
-    void answered(long id, Bytes answer) {
-        outcomes.accept(id, answer);
-        recorder.answered(id, workload.answer(answer));
+    void recordResult(long id, Bytes result) {
+        outcomes.accept(id, result);
+        recorder.answered(id, workload.decodeResult(result));
     }
 
     void notExecuted(long id) {
@@ -170,9 +170,9 @@ final class Load<C, R extends @Nullable Object> {
     }
 
     /** Records the outcome of a call, which must be a result or a {@link PaxosException}. */
-    void ended(long id, @Nullable Bytes answer, @Nullable Throwable failure) {
-        if (answer != null) {
-            answered(id, answer);
+    void ended(long id, @Nullable Bytes result, @Nullable Throwable failure) {
+        if (result != null) {
+            recordResult(id, result);
         } else if (failure instanceof PaxosException reported) {
             if (reported.mayHaveBeenApplied()) {
                 unknown(id);
@@ -204,17 +204,17 @@ final class Load<C, R extends @Nullable Object> {
      * own store.
      */
     CheckedMachine<?, ?> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
-        int life = lives.merge(node, 1, Integer::sum);
+        int incarnation = incarnations.merge(node, 1, Integer::sum);
         Store store = mayHaveStore ? stores.computeIfAbsent((long) node, none -> new Store(workload, node)) : null;
         return earlier != null && !earlier.rollout().isUpgraded(node)
-                ? earlier.machine(checks, node, life, store)
-                : new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
+                ? earlier.machine(checks, node, incarnation, store)
+                : new CheckedMachine<>(workload, determinismCheck, checks, node, incarnation, store);
     }
 
     /** {@return a state machine for a host} The parameter {@code store} identifies the replica on that host. */
-    CheckedMachine<C, R> machineOnHost(int host, int life, int store, SplittableRandom checks) {
+    CheckedMachine<C, R> machineOnHost(int host, int incarnation, int store, SplittableRandom checks) {
         Store files = stores.computeIfAbsent(HostInvariantChecker.key(host, store), none -> new Store(workload, store));
-        return new CheckedMachine<>(workload, determinismCheck, checks, host, life, files);
+        return new CheckedMachine<>(workload, determinismCheck, checks, host, incarnation, files);
     }
 
     /** Deletes the store of a replica that has left its host. */

@@ -35,7 +35,7 @@ final class MemberChanges {
     private final Swarm swarm;
     private final InvariantChecker invariantChecker;
     private final List<MembershipChange> open = new ArrayList<>();
-    private Bytes founded = Bytes.EMPTY; // the bootstrap configuration; no node joins until this field is set
+    private Bytes bootstrapRecord = Bytes.EMPTY; // the bootstrap configuration; no node joins until this field is set
     private long lastId;
     private long cancelledMicros;
 
@@ -51,9 +51,9 @@ final class MemberChanges {
      */
     @Nullable
     JoinConfig joinConfig(int id, DurableStorage storage) throws StorageException {
-        Bytes founding = swarm.drew(Fault.NEW_MEMBERS) ? storage.foundingRecord() : null;
-        boolean founds = founding != null && founding.length() == 0 && swarm.isFounder(id);
-        if (founding == null || founds) {
+        Bytes stored = swarm.drew(Fault.NEW_MEMBERS) ? storage.foundingRecord() : null;
+        boolean founds = stored != null && stored.length() == 0 && swarm.isInitialMember(id);
+        if (stored == null || founds) {
             return null;
         }
         List<String> seeds = new ArrayList<>();
@@ -61,7 +61,7 @@ final class MemberChanges {
             seeds.add(address(node));
         }
         return new JoinConfig(
-                address(id), founding.length() == 0 ? founded : founding, List.of(), seeds, swarm.zone(id));
+                address(id), stored.length() == 0 ? bootstrapRecord : stored, List.of(), seeds, swarm.zone(id));
     }
 
     private static String address(int node) {
@@ -73,7 +73,7 @@ final class MemberChanges {
         if (!node.isUp() || !node.isConfirmed()) {
             return;
         }
-        founded = node.foundingRecord();
+        bootstrapRecord = node.bootstrapRecord();
         Register register = invariantChecker.members();
         if (random.nextInt(3) == 0) {
             long waiting = simulation.nodes().stream()

@@ -101,8 +101,8 @@ final class MessageText {
         return "(≤" + slot + ")";
     }
 
-    private static String lease(long nanos, long askedNanos) {
-        return nanos == 0 ? "" : ", lease of " + nanos / 1_000 + " µs from " + askedNanos / 1_000 + " µs";
+    private static String lease(long nanos, long requestedNanos) {
+        return nanos == 0 ? "" : ", lease of " + nanos / 1_000 + " µs from " + requestedNanos / 1_000 + " µs";
     }
 
     private static String round(long round) {

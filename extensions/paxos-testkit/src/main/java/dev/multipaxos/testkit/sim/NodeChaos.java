@@ -66,7 +66,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
     }
 
     @Override
-    int founders() {
+    int initialMemberCount() {
         return swarm.quorums().voters();
     }
 
@@ -88,11 +88,11 @@ final class NodeChaos extends Chaos<SimulatedNode> {
     }
 
     private void scheduleTransfer() {
-        simulation.after(1 + transferRandom.nextInt(4 * swarm.chaosMicros()), this::handOver);
+        simulation.after(1 + transferRandom.nextInt(4 * swarm.chaosMicros()), this::transferLeadership);
     }
 
-    private void handOver() {
-        if (simulation.isCalm()) {
+    private void transferLeadership() {
+        if (simulation.faultsStopped()) {
             return;
         }
         scheduleTransfer();
@@ -100,7 +100,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
         for (SimulatedNode node : simulation.nodes()) {
             if (node.isLeader()) {
                 simulation.observer().struck(Fault.HAND_OVER);
-                node.handOver(to);
+                node.transferLeadership(to);
             }
         }
     }
@@ -117,7 +117,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
                     message -> leader.ledBallot().isBelow(ballotOf(message)));
             simulation.after(othersLost, () -> {
                 for (SimulatedNode later : simulation.nodes()) {
-                    if (later != leader && later.isLeader() && !simulation.isCalm()) {
+                    if (later != leader && later.isLeader() && !simulation.faultsStopped()) {
                         network.cut(later.id(), witness.id());
                     }
                 }
@@ -141,7 +141,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
                 network.delay(leader.id(), simulation.now() + awake + 1, Message.HeartbeatAck.class::isInstance);
             }
             simulation.after(awake, () -> {
-                if (simulation.isCalm()) {
+                if (simulation.faultsStopped()) {
                     return;
                 }
                 leader.pauseUntil(simulation.now() + asleep);
@@ -200,9 +200,9 @@ final class NodeChaos extends Chaos<SimulatedNode> {
      * needs more nodes than normal operation does.
      */
     private void damage(Fault fault, SimulatedNode drawn) {
-        boolean founded = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
+        boolean bootstrapped = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
         Stream.concat(Stream.of(drawn), simulation.nodes().stream())
-                .filter(node -> founded && node.impostor() == null && !node.isGone() && mayBeDamaged(node))
+                .filter(node -> bootstrapped && node.impostor() == null && !node.isGone() && mayBeDamaged(node))
                 .findFirst()
                 .ifPresent(node -> damageOf(fault, node));
     }
@@ -232,7 +232,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
         }
         if (random().nextBoolean()) {
             simulation.after(duration(), () -> {
-                if (!simulation.isCalm()) {
+                if (!simulation.faultsStopped()) {
                     down(node, true);
                 }
             });

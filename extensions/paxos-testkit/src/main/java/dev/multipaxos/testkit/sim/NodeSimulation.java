@@ -125,7 +125,13 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     @Override
     public Violation.Scene scene() {
         return new Violation.Scene(
-                describe(), nodes.size(), 0, swarm.faults(), chaos.strikes(), clients.asked(), observer.trace());
+                describe(),
+                nodes.size(),
+                0,
+                swarm.faults(),
+                chaos.strikes(),
+                clients.attemptedCalls(),
+                observer.trace());
     }
 
     @Override
@@ -154,8 +160,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         int to = flight.to();
         Message message = flight.parcel().message();
         if (message != null) {
-            boolean earlierLife = node(from).life() != flight.life();
-            observer.arrives(flight.number(), from, to, message, flight.again(), earlierLife, node(to).replica());
+            boolean earlierIncarnation = node(from).incarnationNumber() != flight.incarnation();
+            observer.arrives(
+                    flight.number(), from, to, message, flight.again(), earlierIncarnation, node(to).replica());
         }
         boolean decodes = isWatched() || (flight.crc() & DECODED_MASK) == 0;
         return decodes ? decoded(from, to, flight.frame(), message) : flight.frame();
@@ -266,7 +273,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     @Override
     void restartLater(SimulatedNode node) {
-        long down = isCalm() ? 1 : 1 + restarts.nextInt(20 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
+        long down = faultsStopped()
+                ? 1
+                : 1 + restarts.nextInt(20 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
         at(now() + down, Event.Kind.START, node, 0, 0, node::start);
     }
 
@@ -277,7 +286,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      * Sometimes all nodes are brought back.
      */
     private void heal() {
-        calmDown();
+        stopFaults();
         network.heal();
         long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         Repairs repairs = new Repairs(this, 20 * electionMicros);
@@ -285,8 +294,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
-        boolean founded = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
-        while (founded && more-- > 0) {
+        boolean bootstrapped = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
+        while (bootstrapped && more-- > 0) {
             offline.add(sound.remove(random.nextInt(sound.size())));
         }
         List<SimulatedNode> healed = new ArrayList<>(nodes);
@@ -318,7 +327,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             healed.remove(gone);
             stopPermanently(gone);
         });
-        long[] askAgainAt = {now()}; // a call may fail because its session has expired, so retry
+        long[] retryAt = {now()}; // a call may fail because its session has expired, so retry
         List<SimulatedNode> proposing = new ArrayList<>(healed);
         List<SimulatedNode> reading = new ArrayList<>(healed);
         await(
@@ -327,8 +336,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                         + " and every member serves a read",
                 healed,
                 () -> {
-                    if (now() >= askAgainAt[0]) {
-                        askAgainAt[0] = now() + 20 * electionMicros;
+                    if (now() >= retryAt[0]) {
+                        retryAt[0] = now() + 20 * electionMicros;
                         Duration deadline = Duration.ofNanos(20_000 * electionMicros);
                         List.copyOf(proposing)
                                 .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));

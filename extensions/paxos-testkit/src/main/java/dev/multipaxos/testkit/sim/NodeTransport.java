@@ -48,7 +48,7 @@ final class NodeTransport extends SimulatedTransport {
 
     @Override
     SimulatedNetwork.Parcel bulkParcel(int peer, Bytes frame) {
-        noticeRepeat(peer, frame);
+        detectRepeat(peer, frame);
         return new SimulatedNetwork.Parcel(frame, null, "", false);
     }
 
@@ -61,7 +61,7 @@ final class NodeTransport extends SimulatedTransport {
         }
     }
 
-    private void noticeRepeat(int peer, Bytes frame) {
+    private void detectRepeat(int peer, Bytes frame) {
         if (decode(frame) instanceof ControlMessage.SnapshotChunk part) {
             ControlMessage.SnapshotChunk before = parts.put(peer, part);
             if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {

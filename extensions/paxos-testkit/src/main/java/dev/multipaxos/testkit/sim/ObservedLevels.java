@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObservedLevels {
 
-    private final Collection<Integer> founders;
+    private final Collection<Integer> initialMembers;
     private final Observer observer;
     private final Map<Integer, FeatureLevels> own =
             // The levels that each node supports, or supported when it last ran. A node's levels never decrease.
@@ -28,10 +28,10 @@ final class ObservedLevels {
     private final List<FeatureLevels> levelsAfter = new ArrayList<>(); // the levels after each slot, from slot 0
 
     /** Starts with the levels that are needed to read the bootstrap configuration. */
-    ObservedLevels(Collection<Integer> founders, FeatureLevels founded, Observer observer) {
-        this.founders = founders;
+    ObservedLevels(Collection<Integer> initialMembers, FeatureLevels initial, Observer observer) {
+        this.initialMembers = initialMembers;
         this.observer = observer;
-        levelsAfter.add(founded);
+        levelsAfter.add(initial);
     }
 
     /** Records the levels that a starting node supports. */
@@ -44,7 +44,7 @@ final class ObservedLevels {
         FeatureLevels raised = value instanceof Value.Batch batch ? FeatureLevels.raisedBy(batch.commands()) : null;
         if (raised != null) {
             check(
-                    own.keySet().containsAll(founders)
+                    own.keySet().containsAll(initialMembers)
                             && own.values().stream().allMatch(levels -> levels.covers(raised)),
                     () -> "versions: a proposal records that every member supports " + raised
                             + ", but the members support " + own);

@@ -126,8 +126,8 @@ final class ObservedMachine implements SimulatedStore.Owner {
     }
 
     /** Records the completion of a command, including one that only manages a client session. */
-    void ended(Command command, Status status, Bytes answer) {
-        invariantChecker.sessions().ended(node, slot, ended++, command, status, answer, applied);
+    void ended(Command command, Status status, Bytes result) {
+        invariantChecker.sessions().ended(node, slot, ended++, command, status, result, applied);
         if (command.kind() == Command.Kind.APPLY && status == Status.OK && !applied) {
             observer.hit(Situation.REPEAT_ANSWERED);
         }
@@ -136,7 +136,7 @@ final class ObservedMachine implements SimulatedStore.Owner {
         hash = SimulatedCluster.mix(
                 hash,
                 command.session() ^ command.sequence() << 48,
-                (long) status.name().hashCode() << 32 ^ answer.hashCode());
+                (long) status.name().hashCode() << 32 ^ result.hashCode());
     }
 
     /** Finishes the execution of a slot. */

@@ -46,7 +46,7 @@ final class ObservedSnapshots implements SnapshotStore {
                 store.createOnTrial(group, slot),
                 group,
                 slot,
-                id -> facts.snapshots().isOnTrial(id));
+                id -> facts.snapshots().recordUnverified(id));
     }
 
     private Writer create(Writer writer, int group, long slot, Consumer<Id> durable) {
@@ -88,7 +88,7 @@ final class ObservedSnapshots implements SnapshotStore {
     public @Nullable Id onTrial(int group) throws StorageException {
         Id id = store.onTrial(group);
         if (id != null) {
-            facts.snapshots().isOnTrial(id);
+            facts.snapshots().recordUnverified(id);
         }
         return id;
     }

@@ -154,9 +154,9 @@ final class ObservedStorage extends PassingStorage {
     }
 
     private void reportSynced() throws StorageException {
-        List<JournalMatch.Appended> forced = facts.forced();
+        List<JournalMatch.Appended> synced = facts.synced();
         facts.position(durablePosition());
-        for (JournalMatch.Appended record : forced) {
+        for (JournalMatch.Appended record : synced) {
             if (!RecordCodec.isRuntimes(record.kind())) {
                 invariantChecker.consensus().durable(facts, decode(record.kind(), record.bytes()));
             }

@@ -184,12 +184,13 @@ final class Observer {
     }
 
     /** Records that a message reaches a running node. The replica {@code before} has not handled the message yet. */
-    void arrives(long flight, int from, int to, Message message, boolean again, boolean earlierLife, Replica before) {
+    void arrives(
+            long flight, int from, int to, Message message, boolean again, boolean earlierIncarnation, Replica before) {
         traceArrived(flight, from, to, message, again, "");
         if (again && ballot(message).isBelow(before.promised())) {
             hit(Situation.DUPLICATE_OF_DEAD_BALLOT);
         }
-        if (earlierLife) {
+        if (earlierIncarnation) {
             hit(Situation.MESSAGE_OF_EARLIER_LIFE);
         }
         seen[to].taken = message;
@@ -264,7 +265,7 @@ final class Observer {
     // ---- turns ----
 
     /** Records the end of a node's turn. */
-    void turned(int node, Replica replica, boolean firstLife) {
+    void turned(int node, Replica replica, boolean firstIncarnation) {
         Seen was = seen[node];
         Message taken = was.taken;
         was.taken = null;
@@ -275,7 +276,7 @@ final class Observer {
         }
         if (leads && (!was.leads || other)) {
             hit(Situation.ELECTED);
-            if (!firstLife) {
+            if (!firstIncarnation) {
                 hit(Situation.LED_IN_ANOTHER_LIFE);
             }
             at(node, Step.Kind.LEAD, () -> "leads with " + replica.ballot());

@@ -26,8 +26,8 @@ class PassingStorage implements DurableStorage {
     }
 
     @Override
-    public void foundAnew(Bytes foundingRecord) throws StorageException {
-        storage.foundAnew(foundingRecord);
+    public void foundAnew(Bytes bootstrapRecord) throws StorageException {
+        storage.foundAnew(bootstrapRecord);
     }
 
     @Override
@@ -46,8 +46,8 @@ class PassingStorage implements DurableStorage {
     }
 
     @Override
-    public Identity open(int node, Bytes foundingRecord) throws StorageException {
-        return storage.open(node, foundingRecord);
+    public Identity open(int node, Bytes bootstrapRecord) throws StorageException {
+        return storage.open(node, bootstrapRecord);
     }
 
     @Override

@@ -48,7 +48,7 @@ final class Registers implements Workload<Registers.Operation, Long> {
             };
         }
 
-        long answer(long before) {
+        long result(long before) {
             return kind == Kind.ADD ? after(before) : before;
         }
     }
@@ -60,12 +60,12 @@ final class Registers implements Workload<Registers.Operation, Long> {
         public Long apply(Context at, Operation operation) {
             long before = registers.getOrDefault(operation.register(), 0L);
             registers.put(operation.register(), operation.after(before));
-            return operation.answer(before);
+            return operation.result(before);
         }
 
         @Override
         public Long query(Operation query) {
-            return query.answer(registers.getOrDefault(query.register(), 0L));
+            return query.result(registers.getOrDefault(query.register(), 0L));
         }
 
         @Override
@@ -142,7 +142,7 @@ final class Registers implements Workload<Registers.Operation, Long> {
     @Override
     public Specification<Long, Operation, Long> specification() {
         return Specification.<Long, Operation, Long>of(
-                        0L, (before, operation) -> new Step<>(operation.after(before), operation.answer(before)))
+                        0L, (before, operation) -> new Step<>(operation.after(before), operation.result(before)))
                 .partitionedBy(Operation::register);
     }
 

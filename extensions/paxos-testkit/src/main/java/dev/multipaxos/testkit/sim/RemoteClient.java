@@ -58,7 +58,7 @@ abstract class RemoteClient {
     private final int name;
 
     private SimulatedProcess server;
-    private int serverLife;
+    private int serverIncarnation;
     private long connection; // 0 if not connected
     private long frame; // the id of the last frame sent
     private long lastResponseAt;
@@ -85,10 +85,10 @@ abstract class RemoteClient {
     }
 
     /** {@return whether another call is allowed while faults are injected} */
-    abstract boolean mayAsk();
+    abstract boolean mayCall();
 
     /** Records a call before it is sent. */
-    abstract void asked(Load.Call call, boolean isRead);
+    abstract void recordCall(Load.Call call, boolean isRead);
 
     abstract Consistency consistency(long frame);
 
@@ -118,31 +118,31 @@ abstract class RemoteClient {
     }
 
     private void act() {
-        boolean calm = simulation.isCalm();
+        boolean faultsStopped = simulation.faultsStopped();
         if (isObsolete()) {
             disconnect();
             return;
-        } else if (calm && isServed()) {
+        } else if (faultsStopped && isServed()) {
             return;
         }
         plan();
-        if (connection == 0 || serverLife != server.life()) {
+        if (connection == 0 || serverIncarnation != server.incarnationNumber()) {
             connect(anyServer());
         } else if (simulation.now() - lastResponseAt > pace.timeoutMicros()) {
             connect(anyServer());
         } else if (session == 0) {
             // Once the cluster is healed, wait between requests to open a session. If the session table is full, each
             // new session evicts another one, so rapid requests could keep clients from making progress.
-            if (!calm || simulation.now() - openedAt > pace.timeoutMicros()) {
+            if (!faultsStopped || simulation.now() - openedAt > pace.timeoutMicros()) {
                 openSession();
             }
-        } else if (calm) {
+        } else if (faultsStopped) {
             callHealed();
         } else if (random.nextInt(200) == 0) {
             leave();
         } else if (random.nextInt(50) == 0) {
             send(List.of(), new Command(Command.Kind.KEEP_ALIVE, session, 0, 0, Bytes.EMPTY));
-        } else if (mayAsk()) {
+        } else if (mayCall()) {
             call();
         }
     }
@@ -155,10 +155,10 @@ abstract class RemoteClient {
         queries.clear();
         submitted.clear();
         if (connection != 0) {
-            simulation.network().disconnectClient(server, serverLife, connection);
+            simulation.network().disconnectClient(server, serverIncarnation, connection);
         }
         server = next;
-        serverLife = next.life();
+        serverIncarnation = next.incarnationNumber();
         long[] own = {0};
         Bytes hello = HelloCodec.encode(
                 new Hello.Client(Hello.PROTOCOL_VERSION, 0, hostedGroup() == 0 ? 1 : BootstrapConfig.CATALOG));
@@ -173,7 +173,7 @@ abstract class RemoteClient {
     /** Disconnects permanently. */
     void disconnect() {
         if (connection != 0) {
-            simulation.network().disconnectClient(server, serverLife, connection);
+            simulation.network().disconnectClient(server, serverIncarnation, connection);
             connection = 0;
         }
     }
@@ -242,7 +242,7 @@ abstract class RemoteClient {
     private void call() {
         Load.Call query = random.nextInt(4) == 0 ? load.query(name) : null;
         if (query != null) {
-            ask(query);
+            sendQuery(query);
         } else {
             propose();
         }
@@ -256,7 +256,7 @@ abstract class RemoteClient {
         if (commandServed) {
             Load.Call query = load.query(name);
             if (query != null) {
-                ask(query);
+                sendQuery(query);
             } else {
                 queryServed = true;
             }
@@ -272,8 +272,8 @@ abstract class RemoteClient {
         return commandServed && queryServed;
     }
 
-    private void ask(Load.Call query) {
-        asked(query, true);
+    private void sendQuery(Load.Call query) {
+        recordCall(query, true);
         queries.put(++frame, query.id());
         transmit(new ClientMessage.Query(
                 frame, Guarantee.valueOf(consistency(frame).name()), query.command()));
@@ -282,7 +282,7 @@ abstract class RemoteClient {
     private void propose() {
         if (open.isEmpty() || nextSequence - open.firstKey() < Math.min(OPEN_MAX, pace.window())) {
             Load.Call call = load.command(name);
-            asked(call, false);
+            recordCall(call, false);
             // Occasionally skip some sequence numbers. If another command is still pending, the new command then lies
             // outside the session's window of allowed sequence numbers.
             nextSequence += random.nextInt(100) == 0 ? pace.window() : 0;
@@ -339,12 +339,12 @@ abstract class RemoteClient {
         switch (result.status()) {
             case OK -> {
                 open.remove(result.sequence());
-                commandServed |= simulation.isCalm();
-                load.answered(command.call.id(), result.payload());
+                commandServed |= simulation.faultsStopped();
+                load.recordResult(command.call.id(), result.payload());
             }
             // An earlier leader may have accepted the command, for example if it runs a later release.
             case REFUSED -> {
-                commandServed |= simulation.isCalm() && load.admissions().wasRefused(command.call.id());
+                commandServed |= simulation.faultsStopped() && load.admissions().wasRefused(command.call.id());
                 end(result.sequence(), command, command.submissions == 1);
             }
             case OUTSIDE_WINDOW -> {
@@ -375,8 +375,8 @@ abstract class RemoteClient {
     private void onQueryResult(ClientMessage.QueryResult result) {
         Long call = queries.remove(result.id());
         if (call != null && result.status() == Status.OK) {
-            queryServed |= simulation.isCalm();
-            load.answered(call, result.payload());
+            queryServed |= simulation.faultsStopped();
+            load.recordResult(call, result.payload());
         } else if (call != null) {
             Checks.check(
                     result.status() != Status.QUERY_FAILED,

@@ -45,7 +45,7 @@ final class Rollout {
         planNext();
         SimulatedNode node = simulation.node(waiting.remove(random.nextInt(waiting.size())));
         simulation.after(0, () -> {
-            if (node.isUp() && !simulation.isCalm()) {
+            if (node.isUp() && !simulation.faultsStopped()) {
                 node.stop();
                 simulation.restartLater(node);
             }
@@ -73,7 +73,7 @@ final class Rollout {
      * commands, because it must execute them even if a lost node keeps the version from rising.
      */
     boolean isCommandOld(int caller) {
-        return simulation.isCalm() || (caller <= nodes && !isUpgraded(caller)) || random.nextBoolean();
+        return simulation.faultsStopped() || (caller <= nodes && !isUpgraded(caller)) || random.nextBoolean();
     }
 
     /** {@return whether the next query comes from the earlier release, so that every node can answer it} */

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class SessionModel {
 
     private static final int OPENED_PER_SLOT_BITS = 20;
-    private static final int ANSWER_OVERHEAD_BYTES = 64;
+    private static final int RESULT_OVERHEAD_BYTES = 64;
     private static final long GRACE_MARKER_MIN = 1L << 62;
 
     /**
@@ -53,14 +53,14 @@ final class SessionModel {
         final @Nullable Due first;
 
         @Nullable
-        Bytes answer; // null until the first node's state machine has returned it
+        Bytes result; // null until the first node's state machine has returned it
 
-        Due(Command command, Status status, @Nullable Bytes answer) {
+        Due(Command command, Status status, @Nullable Bytes result) {
             this.command = command;
             this.status = status;
-            this.fresh = answer == null;
+            this.fresh = result == null;
             this.first = null;
-            this.answer = answer;
+            this.result = result;
         }
 
         Due(Command command, Due first) {
@@ -71,8 +71,8 @@ final class SessionModel {
         }
 
         @Nullable
-        Bytes answer() {
-            return first == null ? answer : first.answer;
+        Bytes result() {
+            return first == null ? result : first.result;
         }
     }
 
@@ -89,10 +89,10 @@ final class SessionModel {
         @Nullable
         Entry entry; // a cached immutable copy; null if the session has changed since
 
-        long answerBytes() {
+        long resultBytes() {
             long bytes = 0;
             for (Due due : executed.values()) {
-                bytes += Objects.requireNonNull(due.answer()).length() + ANSWER_OVERHEAD_BYTES;
+                bytes += Objects.requireNonNull(due.result()).length() + RESULT_OVERHEAD_BYTES;
             }
             return bytes;
         }
@@ -234,12 +234,12 @@ final class SessionModel {
      * several sessions are tied, the session with the lowest id is evicted.
      */
     private void evict(Page page) {
-        while (usedBytes() > rules.answerBytesMax()) {
+        while (usedBytes() > rules.resultBytesMax()) {
             long largest = 0;
             long most = -1;
             for (Map.Entry<Long, Session> each : sessions.entrySet()) {
-                if (each.getValue().answerBytes() > most) {
-                    most = each.getValue().answerBytes();
+                if (each.getValue().resultBytes() > most) {
+                    most = each.getValue().resultBytes();
                     largest = each.getKey();
                 }
             }
@@ -316,11 +316,11 @@ final class SessionModel {
     }
 
     private long usedBytes() {
-        return sessions.values().stream().mapToLong(Session::answerBytes).sum();
+        return sessions.values().stream().mapToLong(Session::resultBytes).sum();
     }
 
     private long freeBytes() {
-        return rules.answerBytesMax() / 4 * 3 - usedBytes();
+        return rules.resultBytesMax() / 4 * 3 - usedBytes();
     }
 
     private static boolean awaitsPredecessor(Session session, long sequence) {
@@ -334,7 +334,7 @@ final class SessionModel {
         List<Long> silent = sessions.entrySet().stream()
                 .filter(each -> logTimeMillis - each.getValue().usedAtMillis > rules.timeoutMillis() / 6)
                 .filter(each -> !each.getValue().executed.isEmpty())
-                .sorted(Comparator.comparingLong(each -> -each.getValue().answerBytes()))
+                .sorted(Comparator.comparingLong(each -> -each.getValue().resultBytes()))
                 .map(Map.Entry::getKey)
                 .toList();
         for (int i = 0; i < silent.size() && freeBytes() <= 0; i++) {
@@ -343,7 +343,7 @@ final class SessionModel {
         }
         long free = freeBytes();
         boolean isWithinShare =
-                session.answerBytes() <= free / 4 && (usedBytes() < free || !awaitsPredecessor(session, sequence));
+                session.resultBytes() <= free / 4 && (usedBytes() < free || !awaitsPredecessor(session, sequence));
         return free > 0 && (sequence == session.floor || isWithinShare);
     }
 
@@ -391,14 +391,14 @@ final class SessionModel {
                     () -> "snapshots: " + subject + " a snapshot of slot " + header.slot() + " with " + found
                             + "; expected " + due);
             for (Map.Entry<Long, Due> each : due.executed) {
-                SnapshotPart.Answer answer = SnapshotCodec.readAnswer(in);
+                SnapshotPart.CachedResult result = SnapshotCodec.readResult(in);
                 check(
-                        answer.sequence() == each.getKey()
+                        result.sequence() == each.getKey()
                                 && Objects.equals(
-                                        answer.answer(), each.getValue().answer()),
+                                        result.result(), each.getValue().result()),
                         () -> "snapshots: " + subject + " a snapshot of slot " + header.slot() + " in which session "
-                                + due.id + " has " + answer + "; expected "
-                                + each.getValue().answer() + " for sequence " + each.getKey());
+                                + due.id + " has " + result + "; expected "
+                                + each.getValue().result() + " for sequence " + each.getKey());
             }
         }
     }
@@ -452,7 +452,7 @@ final class SessionModel {
      * Checks the outcome of a command at a node. {@code ran} specifies whether the node's state machine ran the
      * command.
      */
-    void ended(int node, long slot, int index, Command command, Status status, Bytes answer, boolean ran) {
+    void ended(int node, long slot, int index, Command command, Status status, Bytes result, boolean ran) {
         Due due = due(page(slot), index);
         check(
                 due != null && due.command.equals(command) && due.status == status && due.fresh == ran,
@@ -461,14 +461,14 @@ final class SessionModel {
                         + (due == null
                                 ? "none"
                                 : (due.fresh ? "executed, " : "") + due.status + " for " + due.command));
-        if (due != null && ran && due.answer == null) {
-            due.answer = answer;
+        if (due != null && ran && due.result == null) {
+            due.result = result;
             evict(page(slot));
         }
-        Bytes dueAnswer = due == null ? null : due.answer();
+        Bytes dueResult = due == null ? null : due.result();
         check(
-                dueAnswer == null || dueAnswer.equals(answer),
+                dueResult == null || dueResult.equals(result),
                 () -> "sessions: at node " + node + " command " + index + " of slot " + slot + ", " + command
-                        + ", returns " + answer + "; expected " + dueAnswer);
+                        + ", returns " + result + "; expected " + dueResult);
     }
 }

@@ -191,7 +191,7 @@ final class Shrinker {
     }
 
     private void fewerCommands() {
-        long most = Math.min(best.scene().asked(), config().commandsMax());
+        long most = Math.min(best.scene().attemptedCalls(), config().commandsMax());
         for (long step = most; step > 0; step /= 2) {
             while (most >= step && failsWith(config().withCommandsMax(most - step))) {
                 most -= step;

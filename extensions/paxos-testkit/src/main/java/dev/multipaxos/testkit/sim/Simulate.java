@@ -218,7 +218,7 @@ public final class Simulate implements Callable<Integer> {
             if (trace) {
                 out.println(Trace.line(step));
             }
-            if (!simulation.cluster().isCalm()) {
+            if (!simulation.cluster().faultsStopped()) {
                 beforeHealing.add(step);
             }
         });

@@ -18,7 +18,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     private final PriorityQueue<Event> queue = new PriorityQueue<>();
     private long sequence;
     private long now;
-    private boolean calm;
+    private boolean faultsStopped;
     private long events;
     private long traceHash;
     private long elections;
@@ -71,8 +71,14 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
         return now;
     }
 
-    final void at(long time, Event.Kind kind, @Nullable SimulatedProcess node, int life, long detail, Runnable action) {
-        queue.add(new Event(time, sequence++, kind, node, life, detail, action));
+    final void at(
+            long time,
+            Event.Kind kind,
+            @Nullable SimulatedProcess node,
+            int incarnation,
+            long detail,
+            Runnable action) {
+        queue.add(new Event(time, sequence++, kind, node, incarnation, detail, action));
     }
 
     /** Schedules an event in the environment after a delay. */
@@ -86,11 +92,11 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
         advanceTo(event.time());
         SimulatedProcess node = event.node();
         if (node != null) {
-            if (event.life() != 0 && event.life() != node.life()) {
+            if (event.incarnation() != 0 && event.incarnation() != node.incarnationNumber()) {
                 return;
             }
             if (node.pausedUntil() > now) {
-                at(node.pausedUntil(), event.kind(), node, event.life(), event.detail(), event.action());
+                at(node.pausedUntil(), event.kind(), node, event.incarnation(), event.detail(), event.action());
                 return;
             }
         }
@@ -143,13 +149,13 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     }
 
     /** Ends the injection of faults. */
-    final void calmDown() {
-        calm = true;
+    final void stopFaults() {
+        faultsStopped = true;
         network().liftLimits();
     }
 
-    final boolean isCalm() {
-        return calm;
+    final boolean faultsStopped() {
+        return faultsStopped;
     }
 
     // ---- counters

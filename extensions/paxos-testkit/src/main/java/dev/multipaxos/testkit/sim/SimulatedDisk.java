@@ -33,12 +33,12 @@ final class SimulatedDisk implements Disk {
 
     // The storage need not detect a lost journal write until two fsyncs have completed: the fsync of the lost write,
     // and the fsync of the next write.
-    private static final int FORCES_UNTIL_MARKED = 2;
+    private static final int SYNCS_UNTIL_MARKED = 2;
 
     private final String path;
     private TreeMap<String, FileContent> names = new TreeMap<>();
-    private TreeMap<String, FileContent> forcedNames = new TreeMap<>();
-    private final List<Consumer<Map<String, FileContent>>> unforcedNames = new ArrayList<>();
+    private TreeMap<String, FileContent> syncedNames = new TreeMap<>();
+    private final List<Consumer<Map<String, FileContent>>> unsyncedNames = new ArrayList<>();
     private boolean locked;
 
     // Behavior.
@@ -247,7 +247,7 @@ final class SimulatedDisk implements Disk {
         }
         losesNextWrite = null;
         if (random != null && shows) {
-            showsIn = FORCES_UNTIL_MARKED;
+            showsIn = SYNCS_UNTIL_MARKED;
             shows = false;
         }
         if (random != null && misdirects) {
@@ -262,14 +262,14 @@ final class SimulatedDisk implements Disk {
     /** Simulates a power loss: a random part of the unsynced changes survives. */
     void losePower(SplittableRandom random) {
         int sectorBytes = random.nextBoolean() ? 512 : 4096;
-        int kept = random.nextInt(unforcedNames.size() + 1);
-        for (int i = 0; i < unforcedNames.size(); i++) {
+        int kept = random.nextInt(unsyncedNames.size() + 1);
+        for (int i = 0; i < unsyncedNames.size(); i++) {
             if (namesInAnyOrder ? random.nextBoolean() : i < kept) {
-                unforcedNames.get(i).accept(forcedNames);
+                unsyncedNames.get(i).accept(syncedNames);
             }
         }
-        unforcedNames.clear();
-        names = new TreeMap<>(forcedNames);
+        unsyncedNames.clear();
+        names = new TreeMap<>(syncedNames);
         for (FileContent content : names.values()) {
             content.losePower(random, sectorBytes);
         }
@@ -289,11 +289,11 @@ final class SimulatedDisk implements Disk {
         names.clear();
         other.names.forEach((name, content) -> {
             FileContent copy = content.copy();
-            copy.force();
+            copy.sync();
             names.put(name, copy);
         });
-        forcedNames = new TreeMap<>(names);
-        unforcedNames.clear();
+        syncedNames = new TreeMap<>(names);
+        unsyncedNames.clear();
     }
 
     private void step() {
@@ -331,7 +331,7 @@ final class SimulatedDisk implements Disk {
 
     private void change(Consumer<Map<String, FileContent>> change) {
         change.accept(names);
-        unforcedNames.add(change);
+        unsyncedNames.add(change);
     }
 
     private FileContent content(String name) throws NoSuchFileException {
@@ -425,8 +425,8 @@ final class SimulatedDisk implements Disk {
     public void syncDirectory() throws IOException {
         step();
         mayFail("directory sync");
-        forcedNames = new TreeMap<>(names);
-        unforcedNames.clear();
+        syncedNames = new TreeMap<>(names);
+        unsyncedNames.clear();
     }
 
     @Override
@@ -521,17 +521,17 @@ final class SimulatedDisk implements Disk {
         }
 
         @Override
-        public void force(boolean metadata) throws IOException {
+        public void sync(boolean metadata) throws IOException {
             step();
             try {
                 mayFail("force");
             } catch (IOException e) {
                 if (liesAfterFailure) {
-                    content.failToForce();
+                    content.failSync();
                 }
                 throw e;
             }
-            content.force();
+            content.sync();
             if (content.isJournal() && showsIn > 0 && --showsIn == 0) {
                 losePowerIn(0);
             }

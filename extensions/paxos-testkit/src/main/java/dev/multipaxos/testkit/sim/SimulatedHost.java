@@ -8,11 +8,11 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -49,7 +49,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     private final Set<HostedGroup<?, ?, ?>> checked = new HashSet<>();
     private @Nullable Incarnation incarnation;
     private @Nullable SimulatedTransport transport;
-    private int life;
+    private int incarnationNumber;
     private int starts;
     private long copiedBytes;
     private long pausedUntil;
@@ -88,8 +88,8 @@ abstract class SimulatedHost extends SimulatedProcess {
     }
 
     @Override
-    final int life() {
-        return life;
+    final int incarnationNumber() {
+        return incarnationNumber;
     }
 
     /** {@return the number of times that the host has been started} */
@@ -199,7 +199,7 @@ abstract class SimulatedHost extends SimulatedProcess {
         if (isUp() || isGone) {
             return;
         }
-        life++;
+        incarnationNumber++;
         starts++;
         note(Step.Kind.START, () -> "starts");
         // Close the old connections, which the peers still consider open after a power loss.
@@ -219,10 +219,10 @@ abstract class SimulatedHost extends SimulatedProcess {
                 FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(world.segmentBytes);
         guarded(() -> {
             HostRuntime runtime = HostRuntime.open(settings(files), clock);
-            Incarnation begun = new Incarnation(runtime, files, new HostThreads(world, this, runtime));
-            incarnation = begun;
+            Incarnation started = new Incarnation(runtime, files, new HostThreads(world, this, runtime));
+            incarnation = started;
             world.witness.openedCatalog(runtime.catalogNode());
-            begun.threads().tick();
+            started.threads().tick();
         });
     }
 
@@ -240,7 +240,7 @@ abstract class SimulatedHost extends SimulatedProcess {
         };
         return new HostSettings(
                 id,
-                joinConfig == null ? world.founders() : Membership.of(List.of()),
+                joinConfig == null ? world.initialMembers() : Membership.of(List.of()),
                 joinConfig,
                 "any:1",
                 new ObservedHostStorage(files, this::part, this::onCompaction),
@@ -302,7 +302,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     }
 
     private void end(boolean isClean, boolean powerLost) {
-        life++;
+        incarnationNumber++;
         incarnation = null;
         transport = null;
         checked.clear();
@@ -368,7 +368,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     }
 
     @Override
-    final void mailArrived() {
+    final void wakeLoop() {
         if (incarnation != null) {
             incarnation.threads().wakeLoop();
         }
@@ -423,7 +423,7 @@ abstract class SimulatedHost extends SimulatedProcess {
 
     /** Runs a step of the process, and ends the process if the step fails or the power is lost. */
     final void guarded(HostThreads.Work step) {
-        int before = life;
+        int before = incarnationNumber;
         Throwable thrown = null;
         try {
             step.run();
@@ -439,7 +439,7 @@ abstract class SimulatedHost extends SimulatedProcess {
                 fail(thrown);
             }
         }
-        if (life != before && world.isInjecting()) {
+        if (incarnationNumber != before && world.isInjecting()) {
             world.restartLater(id);
         }
     }

@@ -10,9 +10,9 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
+import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -64,7 +64,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     private final Set<Integer> retired = new HashSet<>();
     private @Nullable Scenario scenario; // null if a test injects all faults itself
     private long faultsFrom = Long.MAX_VALUE;
-    private int founders;
+    private int initialMemberCount;
 
     SimulatedHosts(long seed, int hostsMax) {
         random = new SplittableRandom(seed);
@@ -171,7 +171,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     }
 
     final boolean isInjecting() {
-        return now() >= faultsFrom && !isCalm();
+        return now() >= faultsFrom && !faultsStopped();
     }
 
     final boolean injects(Fault fault) {
@@ -190,7 +190,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     final void restartLater(int id) {
         at(now() + randomMicros(random), Event.Kind.START, null, 0, id, () -> {
-            if (!isCalm()) {
+            if (!faultsStopped()) {
                 host(id).start();
             }
         });
@@ -207,7 +207,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     }
 
     final void pass(Duration time) {
-        hosts.forEach(SimulatedHost::mailArrived);
+        hosts.forEach(SimulatedHost::wakeLoop);
         throwIfViolated();
         runUntil(now() + time.toNanos() / 1_000);
     }
@@ -265,7 +265,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     /** Bootstraps the given number of hosts, and waits until the catalog lists all of them. */
     void bootstrap(int count) {
-        founders = count;
+        initialMemberCount = count;
         for (int id = 1; id <= count; id++) {
             hosts.add(newHost(id, null));
         }
@@ -277,8 +277,8 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                         .allMatch(host -> host.runtime().catalog().hosts().size() == count));
     }
 
-    Membership founders() {
-        return Membership.of(IntStream.rangeClosed(1, founders)
+    Membership initialMembers() {
+        return Membership.of(IntStream.rangeClosed(1, initialMemberCount)
                 .mapToObj(id -> new Member(id, address(id)))
                 .toList());
     }
@@ -293,12 +293,12 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
      */
     H join() {
         int id = hosts.size() + 1;
-        Bytes founding = BootstrapConfigCodec.encode(
-                up().get(0).runtime().catalogNode().identity().founding());
+        Bytes bootstrapRecord = BootstrapConfigCodec.encode(
+                up().get(0).runtime().catalogNode().identity().bootstrapConfig());
         List<Contact> contacts = hosts.stream()
                 .map(host -> new Contact(host.id, address(host.id), 0))
                 .toList();
-        H host = newHost(id, new JoinConfig(address(id), founding, contacts, List.of()));
+        H host = newHost(id, new JoinConfig(address(id), bootstrapRecord, contacts, List.of()));
         hosts.add(host);
         host.start();
         return host;

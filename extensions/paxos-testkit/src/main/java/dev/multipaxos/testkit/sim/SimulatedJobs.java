@@ -14,7 +14,7 @@ final class SimulatedJobs {
 
     private static final int IDLE_TICKS = 50;
     // the mean interval between an operator's requests for a snapshot
-    private static final int SNAPSHOT_ASKED_TICKS = 1_000;
+    private static final int SNAPSHOT_REQUEST_TICKS = 1_000;
     private static final int SLOW_READING_MICROS = 500; // see SimulatedClock.runSlowly
     private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
@@ -26,13 +26,13 @@ final class SimulatedJobs {
     private final ObservedMachine machine;
     private final DurableFacts facts;
     private final SimulatedScrubber scrubber;
-    private final int life;
+    private final int incarnation;
 
     // The jobs in progress.
     private boolean turnPlanned;
     private boolean writing;
     private boolean executing;
-    private boolean answering;
+    private boolean servingCatchUp;
     private boolean capturing;
     private boolean transferring;
     private int idleTicks;
@@ -55,11 +55,11 @@ final class SimulatedJobs {
         this.machine = machine;
         this.facts = facts;
         this.scrubber = scrubber;
-        this.life = owner.life();
+        this.incarnation = owner.incarnationNumber();
     }
 
-    private boolean isOver() {
-        return owner.life() != life;
+    private boolean hasEnded() {
+        return owner.incarnationNumber() != incarnation;
     }
 
     /**
@@ -81,7 +81,7 @@ final class SimulatedJobs {
     // ---- the loop ----
 
     private void after(long micros, Event.Kind kind, Runnable action) {
-        simulation.at(simulation.now() + micros, kind, owner, life, 0, action);
+        simulation.at(simulation.now() + micros, kind, owner, incarnation, 0, action);
     }
 
     private void planTick() {
@@ -96,7 +96,7 @@ final class SimulatedJobs {
 
     private void tick() {
         turn();
-        if (isOver()) {
+        if (hasEnded()) {
             return;
         }
         planTick();
@@ -106,14 +106,14 @@ final class SimulatedJobs {
                 return;
             }
         }
-        if (random.nextInt(SNAPSHOT_ASKED_TICKS) == 0 && owner.impostor() == null) {
-            askForSnapshot();
+        if (random.nextInt(SNAPSHOT_REQUEST_TICKS) == 0 && owner.impostor() == null) {
+            requestSnapshot();
         }
     }
 
     /** Wakes the event loop, usually immediately. */
-    void mailArrived() {
-        if (!isOver() && node.hasMail() && !turnPlanned) {
+    void wakeLoop() {
+        if (!hasEnded() && node.hasEvents() && !turnPlanned) {
             if (random.nextInt(4) == 0 || owner.clock().isRunningSlowly()) {
                 turnPlanned = true;
                 after(random.nextInt(200), Event.Kind.TURN, this::turn);
@@ -135,19 +135,19 @@ final class SimulatedJobs {
         }
         owner.turned(node);
         write();
-        answer();
+        serveCatchUp();
         execute();
         transfer();
     }
 
     /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next fsync. */
     private void write() {
-        if (!isOver() && !writing && node.hasRecords()) {
+        if (!hasEnded() && !writing && node.hasRecords()) {
             idleTicks = 0;
             writing = true;
-            owner.note(Step.Kind.FORCE, () -> "writes records and starts an fsync");
+            owner.note(Step.Kind.SYNC, () -> "writes records and starts an fsync");
             if (owner.work().onDisk(() -> node.write())) {
-                boolean slow = swarm.has(Fault.SLOW_DISK) && !simulation.isCalm() && random.nextInt(8) == 0;
+                boolean slow = swarm.has(Fault.SLOW_DISK) && !simulation.faultsStopped() && random.nextInt(8) == 0;
                 if (slow) {
                     owner.observer().struck(Fault.SLOW_DISK);
                 }
@@ -160,22 +160,22 @@ final class SimulatedJobs {
     private void sync() {
         if (owner.work().onDisk(() -> node.sync())) {
             writing = false;
-            owner.note(Step.Kind.FORCED, () -> "completes the fsync");
-            mailArrived();
+            owner.note(Step.Kind.SYNCED, () -> "completes the fsync");
+            wakeLoop();
             write();
         }
     }
 
     /** Reads values from the journal to serve a member that is catching up. */
-    private void answer() {
-        if (!isOver() && !answering && node.hasCatchUpRequests()) {
-            answering = true;
+    private void serveCatchUp() {
+        if (!hasEnded() && !servingCatchUp && node.hasCatchUpRequests()) {
+            servingCatchUp = true;
             after(random.nextInt(500), Event.Kind.LOG_READ, () -> {
                 if (owner.work().onDisk(() -> node.serveCatchUpRequest())) {
                     owner.observer().hit(Situation.CATCH_UP_FROM_JOURNAL);
-                    answering = false;
-                    mailArrived();
-                    answer();
+                    servingCatchUp = false;
+                    wakeLoop();
+                    serveCatchUp();
                 }
             });
         }
@@ -184,9 +184,9 @@ final class SimulatedJobs {
     // ---- the state machine ----
 
     private void execute() {
-        if (!isOver() && !executing && node.hasChosen()) {
+        if (!hasEnded() && !executing && node.hasChosen()) {
             executing = true;
-            boolean slow = swarm.has(Fault.SLOW_STATE_MACHINE) && !simulation.isCalm();
+            boolean slow = swarm.has(Fault.SLOW_STATE_MACHINE) && !simulation.faultsStopped();
             if (slow) {
                 owner.observer().struck(Fault.SLOW_STATE_MACHINE);
             }
@@ -200,7 +200,7 @@ final class SimulatedJobs {
                 if (machine.slot() >= first) {
                     owner.note(Step.Kind.EXECUTE, () -> "executes " + MessageText.range(first, machine.slot()));
                 }
-                mailArrived();
+                wakeLoop();
                 execute();
                 writeSnapshot();
             });
@@ -223,9 +223,9 @@ final class SimulatedJobs {
         after(1L + random.nextInt(pauseMicros), Event.Kind.SCRUB, () -> {
             boolean[] more = new boolean[1];
             if (owner.work().scrub(() -> more[0] = scrubber.step())) {
-                mailArrived();
+                wakeLoop();
             }
-            if (!isOver()) {
+            if (!hasEnded()) {
                 planScrub(more[0] ? SCRUB_PAUSE_MICROS : 2 * swarm.scrubMicros());
             }
         });
@@ -235,14 +235,14 @@ final class SimulatedJobs {
 
     /** Requests a snapshot as an operator would, and checks that the reported snapshot is on disk. */
     @SuppressWarnings("FutureReturnValueIgnored") // the callback reports violations to the simulation
-    private void askForSnapshot() {
+    private void requestSnapshot() {
         node.snapshot().whenComplete((slot, failure) -> {
             if (failure == null && !facts.snapshots().reaches(slot)) {
                 simulation.found(new AssertionError("durable before sent: node " + owner.id()
                         + " reports a snapshot of slot " + slot + "; snapshot on disk: " + facts.snapshots()));
             }
         });
-        mailArrived();
+        wakeLoop();
     }
 
     /**
@@ -250,12 +250,12 @@ final class SimulatedJobs {
      * executed.
      */
     private void writeSnapshot() {
-        if (!isOver() && !capturing && node.hasCaptured()) {
+        if (!hasEnded() && !capturing && node.hasCaptured()) {
             capturing = true;
             after(random.nextInt(random.nextInt(4) == 0 ? 20_000 : 500), Event.Kind.SNAPSHOT, () -> {
                 if (owner.work().runNonEssential(node::writeSnapshot)) {
                     capturing = false;
-                    mailArrived();
+                    wakeLoop();
                     writeSnapshot();
                 }
             });
@@ -264,12 +264,12 @@ final class SimulatedJobs {
 
     /** Runs snapshot transfers to and from peers. */
     private void transfer() {
-        if (!isOver() && !transferring && node.hasTransfers()) {
+        if (!hasEnded() && !transferring && node.hasTransfers()) {
             transferring = true;
             after(random.nextInt(500), Event.Kind.TRANSFER, () -> {
                 if (owner.work().runNonEssential(node::transfer)) {
                     transferring = false;
-                    mailArrived();
+                    wakeLoop();
                 }
             });
         }

@@ -64,9 +64,9 @@ final class SimulatedNetwork {
      * A frame in flight. {@code frame} holds the bytes that will arrive. {@code life} identifies the sender's
      * incarnation, which changes at each restart. {@code again} specifies whether the frame is a duplicate.
      */
-    record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int life, boolean again) {
+    record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int incarnation, boolean again) {
         Flight duplicate() {
-            return new Flight(number, from, to, parcel, frame, crc, life, true);
+            return new Flight(number, from, to, parcel, frame, crc, incarnation, true);
         }
     }
 
@@ -207,7 +207,7 @@ final class SimulatedNetwork {
                     simulation.now() + SILENCE_CHECK_MICROS,
                     Event.Kind.DIAL,
                     sender,
-                    sender.life(),
+                    sender.incarnationNumber(),
                     to,
                     () -> checkSilence(sender, to, lane, link.isStuck(lane) ? silentChecks + 1 : 0));
             return;
@@ -219,7 +219,7 @@ final class SimulatedNetwork {
         } else {
             link.reconnect(lane);
         }
-        sender.mailArrived();
+        sender.wakeLoop();
     }
 
     void isolate(int node) {
@@ -242,7 +242,7 @@ final class SimulatedNetwork {
         for (SimulatedProcess other : simulation.nodes()) {
             if (other.id() != node && other.isUp()) {
                 other.transport().unlinked(node);
-                other.mailArrived();
+                other.wakeLoop();
                 connectLater(other.transport(), node);
             }
         }
@@ -275,7 +275,7 @@ final class SimulatedNetwork {
         return held != null
                 && message != null
                 && simulation.now() < held.until
-                && !simulation.isCalm()
+                && !simulation.faultsStopped()
                 && held.messages.test(message);
     }
 
@@ -316,7 +316,8 @@ final class SimulatedNetwork {
         if (!connector.wants(peer) || !connector.beginConnecting(peer)) {
             return;
         }
-        int most = simulation.isCalm() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
+        int most =
+                simulation.faultsStopped() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
         simulation.at(
                 simulation.now()
                         + 1
@@ -324,7 +325,7 @@ final class SimulatedNetwork {
                         + handshakeMicros(connector.node().id(), peer),
                 Event.Kind.DIAL,
                 connector.node(),
-                connector.node().life(),
+                connector.node().incarnationNumber(),
                 peer,
                 () -> attemptConnect(connector, simulation.node(peer)));
     }
@@ -338,17 +339,17 @@ final class SimulatedNetwork {
                 connectLater(connector, peer.id());
                 note(node.id(), "learns that process " + peer.id() + " has exited");
                 connector.receiver().onPeerExited(peer.id());
-                node.mailArrived();
+                node.wakeLoop();
             } else if (!peer.isUp() || peer.pausedUntil() > simulation.now() || !isOpen(node.id(), peer.id())) {
                 connectLater(connector, peer.id());
             } else if (isAdmitted(connector, peer.transport())) {
                 if (simulation.endsAtHandshake(node.id(), peer.id())) {
                     return;
                 }
-                admitted[node.id()][peer.id()] = peer.life();
+                admitted[node.id()][peer.id()] = peer.incarnationNumber();
                 connector.linked(peer);
-                peer.mailArrived();
-                node.mailArrived();
+                peer.wakeLoop();
+                node.wakeLoop();
             } else {
                 connectLater(connector, peer.id());
             }
@@ -363,11 +364,11 @@ final class SimulatedNetwork {
                         connector.receiver().hello(target.node().id()));
         Transport.Verdict ours = theirs;
         if (theirs.refusal() == null || theirs.answer().length() > 0) {
-            Bytes answer = theirs.refusal() == null ? target.receiver().hello(0) : theirs.answer();
+            Bytes response = theirs.refusal() == null ? target.receiver().hello(0) : theirs.answer();
             ours = connector
                     .receiver()
-                    .onHello(target.node().id(), target.node().hostName(), answer);
-            connector.node().mailArrived();
+                    .onHello(target.node().id(), target.node().hostName(), response);
+            connector.node().wakeLoop();
         }
         if (ours.refusal() != null) {
             note(connector.node().id(), "is not connected: " + ours.refusal());
@@ -390,55 +391,55 @@ final class SimulatedNetwork {
     /** Reports a closed connection to the node that closed it. */
     void notifyDisconnected(SimulatedTransport connector, int peer) {
         SimulatedProcess node = connector.node();
-        simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {
+        simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.incarnationNumber(), peer, () -> {
             connector.receiver().onPeerDisconnected(peer);
-            node.mailArrived();
+            node.wakeLoop();
         });
     }
 
     // ---- one-shot requests ----
 
     /** Sends a request as a client would. The request completes or fails within 100 ms. */
-    void ask(SimulatedQuestion question, Bytes hello, Bytes frame) {
-        SimulatedProcess asker = question.asker();
-        int life = asker.life();
+    void sendRequest(SimulatedRequest request, Bytes hello, Bytes frame) {
+        SimulatedProcess requester = request.requester();
+        int incarnation = requester.incarnationNumber();
         simulation.at(
                 simulation.now() + delay(),
                 Event.Kind.DIAL,
-                asker,
-                life,
+                requester,
+                incarnation,
                 0,
-                () -> attemptConnect(question, hello, frame));
+                () -> attemptConnect(request, hello, frame));
         simulation.at(
                 simulation.now() + REQUEST_TIMEOUT_MICROS,
                 Event.Kind.DIAL,
-                asker,
-                life,
+                requester,
+                incarnation,
                 0,
-                () -> question.fails("no answer came within " + REQUEST_TIMEOUT_MICROS + " µs"));
+                () -> request.fails("no answer came within " + REQUEST_TIMEOUT_MICROS + " µs"));
     }
 
-    private void attemptConnect(SimulatedQuestion question, Bytes hello, Bytes frame) {
-        int from = question.asker().id();
+    private void attemptConnect(SimulatedRequest request, Bytes hello, Bytes frame) {
+        int from = request.requester().id();
         SimulatedProcess to =
-                simulation.nodes().stream().filter(question::isFor).findFirst().orElse(null);
+                simulation.nodes().stream().filter(request::isFor).findFirst().orElse(null);
         if (to == null || !to.isUp() || to.pausedUntil() > simulation.now() || !isOpen(from, to.id())) {
-            question.fails("it cannot be reached");
+            request.fails("it cannot be reached");
             return;
         }
         String refusal = to.transport()
                 .receiver()
-                .onHello(0, question.asker().hostName(), hello)
+                .onHello(0, request.requester().hostName(), hello)
                 .refusal();
         if (refusal != null) {
-            question.fails("it refuses: " + refusal);
+            request.fails("it refuses: " + refusal);
             return;
         }
         long connection = ++lastConnection;
-        int life = to.life();
-        to.transport().connectClient(connection, answer -> {
-            if (isOpen(from, to.id()) && question.isAnswered(answer)) {
-                disconnectClient(to, life, connection);
+        int incarnation = to.incarnationNumber();
+        to.transport().connectClient(connection, response -> {
+            if (isOpen(from, to.id()) && request.complete(response)) {
+                disconnectClient(to, incarnation, connection);
             }
         });
         sendFromClient(to, connection, frame);
@@ -446,7 +447,7 @@ final class SimulatedNetwork {
                 simulation.now() + REQUEST_TIMEOUT_MICROS,
                 Event.Kind.MESSAGE,
                 to,
-                life,
+                incarnation,
                 connection,
                 () -> to.clientLeft(connection));
     }
@@ -472,8 +473,8 @@ final class SimulatedNetwork {
             changed[random.nextInt(changed.length)] ^= (byte) (1 << random.nextInt(8));
             carried = Bytes.wrap(changed);
         }
-        int life = simulation.node(from).life();
-        Flight flight = new Flight(number, from, to, parcel, carried, crc, life, false);
+        int incarnation = simulation.node(from).incarnationNumber();
+        Flight flight = new Flight(number, from, to, parcel, carried, crc, incarnation, false);
         if (link == null) {
             launch(flight, simulation.now() + delay);
         } else {
@@ -493,7 +494,7 @@ final class SimulatedNetwork {
     private boolean happens(Fault fault) {
         Double probability = probabilities.get(fault);
         if (probability == null
-                || simulation.isCalm()
+                || simulation.faultsStopped()
                 || random.nextDouble() >= probability
                 || suppressed.contains(fault)) {
             return false;
@@ -508,7 +509,7 @@ final class SimulatedNetwork {
             return usual
                     + (happens(Fault.REORDERING) ? random.nextInt(usual << random.nextInt(LATE_DOUBLINGS_MAX + 1)) : 0);
         }
-        int most = simulation.isCalm() ? Math.min(100, latency.frameMicros()) : latency.frameMicros();
+        int most = simulation.faultsStopped() ? Math.min(100, latency.frameMicros()) : latency.frameMicros();
         return 1 + random.nextInt(happens(Fault.REORDERING) ? REORDERED_DELAYS * most : most);
     }
 
@@ -544,7 +545,7 @@ final class SimulatedNetwork {
         } else if (!receiver.isUp()) {
             simulation.observer().hit(Situation.MESSAGE_TO_NOBODY);
             lost(flight.number, from, to, flight.parcel, "the receiver is down");
-        } else if (admitted[from][to] != receiver.life()) {
+        } else if (admitted[from][to] != receiver.incarnationNumber()) {
             lost(flight.number, from, to, flight.parcel, "not connected");
         } else {
             receiver.receive(from, simulation.arrives(flight), flight.parcel.isBulk());
@@ -602,12 +603,12 @@ final class SimulatedNetwork {
     }
 
     /** Closes a client's connection. The node notices after a delay, if it is still running. */
-    void disconnectClient(SimulatedProcess node, int life, long connection) {
+    void disconnectClient(SimulatedProcess node, int incarnation, long connection) {
         simulation.at(
                 simulation.now() + delay(),
                 Event.Kind.MESSAGE,
                 node,
-                life,
+                incarnation,
                 connection,
                 () -> node.clientLeft(connection));
     }
@@ -619,7 +620,7 @@ final class SimulatedNetwork {
                     simulation.now() + delay(),
                     Event.Kind.MESSAGE,
                     node,
-                    node.life(),
+                    node.incarnationNumber(),
                     connection << 32 ^ crc(frame),
                     () -> node.receiveFromClient(connection, frame));
         }

@@ -44,7 +44,7 @@ final class SimulatedNode extends SimulatedProcess {
     private final SimulatedDisk disk;
     private final DiskWork work;
 
-    private int life; // incremented at every start and every crash
+    private int incarnation; // incremented at every start and every crash
     private int version; // the application version
     // The number of times that the node's size limits were raised by an upgrade. An upgrade raises them only if the
     // node is already allowed to vote.
@@ -85,7 +85,7 @@ final class SimulatedNode extends SimulatedProcess {
         this.invariantChecker = invariantChecker;
         this.id = id;
         this.clock = new SimulatedClock(simulation, id, swarm.clockRate(random));
-        this.joined = swarm.isFounder(id);
+        this.joined = swarm.isInitialMember(id);
         this.facts = new DurableFacts(id);
         this.observer = simulation.observer();
         this.disk = new SimulatedDisk("node-" + id);
@@ -111,7 +111,7 @@ final class SimulatedNode extends SimulatedProcess {
      * {@return whether the event loop always fsyncs the journal itself} In a run that allows fsyncs on the event loop,
      * the result is true for the nodes with even ids. The other nodes decide separately for each fsync.
      */
-    boolean alwaysForcesOnLoop() {
+    boolean alwaysSyncsOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
     }
 
@@ -138,8 +138,8 @@ final class SimulatedNode extends SimulatedProcess {
     }
 
     @Override
-    int life() {
-        return life;
+    int incarnationNumber() {
+        return incarnation;
     }
 
     @Override
@@ -292,7 +292,7 @@ final class SimulatedNode extends SimulatedProcess {
         if (running != null || gone || !joined) {
             return;
         }
-        life++;
+        incarnation++;
         if (stranger == null) {
             simulation.faultHook().starts(id, disk);
         }
@@ -301,7 +301,7 @@ final class SimulatedNode extends SimulatedProcess {
                 simulation.now() + random.nextInt(2_000),
                 Event.Kind.BACKGROUND,
                 this,
-                life,
+                incarnation,
                 0,
                 () -> work.onDisk(task::run));
         FileStorage files = FileStorage.on(simulation.faultHook().disk(id, disk), background, random::nextLong)
@@ -346,7 +346,7 @@ final class SimulatedNode extends SimulatedProcess {
                             swarm.limits(upgrades),
                             swarm.retention(),
                             version,
-                            alwaysForcesOnLoop(),
+                            alwaysSyncsOnLoop(),
                             false,
                             newListener,
                             swarm.isWitness(id)
@@ -354,7 +354,7 @@ final class SimulatedNode extends SimulatedProcess {
                                     : OutermostMachine.of(restarted, facts.snapshots()::isStored, disk),
                             commands(),
                             Codec.bytes(),
-                            stranger == null || !swarm.isFounder(id)
+                            stranger == null || !swarm.isInitialMember(id)
                                     ? simulation.changes().joinConfig(id, storage)
                                     : null,
                             priority()),
@@ -379,13 +379,13 @@ final class SimulatedNode extends SimulatedProcess {
         if (stranger == null) {
             facts.checkRecovered(this, observer);
         }
-        SimulatedJobs begun = new SimulatedJobs(simulation, swarm, random, this, node(), restarted, facts, scrubber);
-        jobs = begun;
-        begun.begin();
+        SimulatedJobs started = new SimulatedJobs(simulation, swarm, random, this, node(), restarted, facts, scrubber);
+        jobs = started;
+        started.begin();
     }
 
     private void upgrade() {
-        if (stranger == null && swarm.isUpgraded(id, life)) {
+        if (stranger == null && swarm.isUpgraded(id, incarnation)) {
             version++;
             upgrades += confirmed ? 1 : 0;
             observer.struck(Fault.UPGRADES);
@@ -417,7 +417,7 @@ final class SimulatedNode extends SimulatedProcess {
     }
 
     /** Requests a leadership transfer to a node, or to any node if {@code to} is 0. The result is ignored. */
-    void handOver(int to) {
+    void transferLeadership(int to) {
         CompletableFuture<Integer> unused = node().transferLeadership(to, Duration.ofSeconds(1));
     }
 
@@ -443,7 +443,7 @@ final class SimulatedNode extends SimulatedProcess {
     }
 
     private void forget() {
-        life++;
+        incarnation++;
         running = null;
         transport = null;
         machine = null;
@@ -458,22 +458,22 @@ final class SimulatedNode extends SimulatedProcess {
     // ---- inputs ----
 
     CompletableFuture<Bytes> propose(Bytes command, Duration deadline) {
-        CompletableFuture<Bytes> answer = node().propose(command, deadline);
-        mailArrived();
-        return answer;
+        CompletableFuture<Bytes> result = node().propose(command, deadline);
+        wakeLoop();
+        return result;
     }
 
     <T> CompletableFuture<T> readAt(Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
-        CompletableFuture<T> answer = node().readAt(freshness, query, deadline);
-        mailArrived();
-        return answer;
+        CompletableFuture<T> result = node().readAt(freshness, query, deadline);
+        wakeLoop();
+        return result;
     }
 
     @Override
-    void mailArrived() {
+    void wakeLoop() {
         SimulatedJobs busy = jobs;
         if (busy != null) {
-            busy.mailArrived();
+            busy.wakeLoop();
         }
     }
 
@@ -482,7 +482,7 @@ final class SimulatedNode extends SimulatedProcess {
         Replica replica = node.replica();
         // For a member that was added after bootstrap, the log records which storage id may vote.
         if (stranger != null) {
-            boolean mayVote = stranger.isEmpty() && swarm.isFounder(id) && node.isConfirmed();
+            boolean mayVote = stranger.isEmpty() && swarm.isInitialMember(id) && node.isConfirmed();
             check(
                     !replica.isLeader() && !mayVote,
                     () -> "identity: node " + id + ", " + stranger + ", may vote: " + replica);
@@ -500,7 +500,7 @@ final class SimulatedNode extends SimulatedProcess {
             check(
                     hadReason || hasReasonToLead || listener == null || !listener.isFull(),
                     () -> "full disks: " + this + " leads, although it accepts no values");
-            if (leaderInvariants.notice(this, replica.ballot())) {
+            if (leaderInvariants.recordLeader(this, replica.ballot())) {
                 simulation.elected();
             }
         }
@@ -622,14 +622,14 @@ final class SimulatedNode extends SimulatedProcess {
     }
 
     /** {@return the cluster's bootstrap configuration} */
-    Bytes foundingRecord() {
-        return node().foundingRecord();
+    Bytes bootstrapRecord() {
+        return node().bootstrapRecord();
     }
 
     /** Requests a membership change on this node. */
     MembershipChange changeMembers(Members.Request request) {
         MembershipChange change = node().changeMembers(request);
-        mailArrived();
+        wakeLoop();
         return change;
     }
 

@@ -13,7 +13,7 @@ abstract class SimulatedProcess {
     abstract String hostName();
 
     /** {@return a number that changes at every start, stop and crash} */
-    abstract int life();
+    abstract int incarnationNumber();
 
     abstract boolean isUp();
 
@@ -35,7 +35,7 @@ abstract class SimulatedProcess {
     abstract void stop();
 
     /** Wakes the event loop. */
-    abstract void mailArrived();
+    abstract void wakeLoop();
 
     /** Adds a step to the trace. */
     abstract void note(Step.Kind kind, Supplier<String> what);
@@ -51,19 +51,19 @@ abstract class SimulatedProcess {
             receiver.onPeer(from, frame);
         }
         receiver.onBurstEnd();
-        mailArrived();
+        wakeLoop();
     }
 
     final void receiveFromClient(long connection, Bytes frame) {
         if (transport().hasClient(connection)) {
             transport().receiver().onClient(connection, frame);
             transport().receiver().onBurstEnd();
-            mailArrived();
+            wakeLoop();
         }
     }
 
     final void clientLeft(long connection) {
         transport().disconnectClient(connection);
-        mailArrived();
+        wakeLoop();
     }
 }

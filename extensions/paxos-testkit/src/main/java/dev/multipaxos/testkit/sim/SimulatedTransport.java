@@ -20,7 +20,7 @@ abstract class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
     private final SimulatedProcess node;
-    private final int life;
+    private final int incarnation;
     /** A frame that awaits the next flush. The peer is 0 if the frame goes to a client. */
     private record Unflushed(int peer, Runnable sending) {}
 
@@ -30,14 +30,14 @@ abstract class SimulatedTransport implements Transport {
     private final Set<Integer> justLost = new TreeSet<>(); // the peers that were not dialled since their link closed
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
     private final List<Unflushed> unflushed = new ArrayList<>();
-    private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // the pending requests
+    private final Set<SimulatedRequest> requests = new LinkedHashSet<>(); // the pending requests
     private @Nullable Receiver receiver;
     private boolean closed;
 
     SimulatedTransport(SimulatedNetwork network, SimulatedProcess node) {
         this.network = network;
         this.node = node;
-        this.life = node.life();
+        this.incarnation = node.incarnationNumber();
     }
 
     SimulatedProcess node() {
@@ -46,7 +46,7 @@ abstract class SimulatedTransport implements Transport {
 
     /** {@return whether the owning process is still running} */
     boolean isUp() {
-        return !closed && node.life() == life && node.isUp();
+        return !closed && node.incarnationNumber() == incarnation && node.isUp();
     }
 
     Receiver receiver() {
@@ -87,15 +87,15 @@ abstract class SimulatedTransport implements Transport {
     // ---- one-shot requests
 
     @Override
-    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        SimulatedQuestion asked = new SimulatedQuestion(this, address, answer);
-        questions.add(asked);
-        network.ask(asked, hello, question);
+    public void ask(String address, Bytes hello, Bytes request, Answer callback) {
+        SimulatedRequest pending = new SimulatedRequest(this, address, callback);
+        requests.add(pending);
+        network.sendRequest(pending, hello, request);
     }
 
     /** Marks a request as complete. Returns whether it was still pending. */
-    boolean ends(SimulatedQuestion question) {
-        return isUp() && questions.remove(question);
+    boolean ends(SimulatedRequest request) {
+        return isUp() && requests.remove(request);
     }
 
     // ---- links to peers
@@ -221,7 +221,7 @@ abstract class SimulatedTransport implements Transport {
 
     @Override
     public void close() {
-        List.copyOf(questions).forEach(question -> question.fails("this node's transport was closed"));
+        List.copyOf(requests).forEach(request -> request.fails("this node's transport was closed"));
         closed = true;
         links.clear();
         clients.clear();

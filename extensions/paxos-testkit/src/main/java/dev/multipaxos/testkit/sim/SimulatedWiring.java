@@ -105,8 +105,8 @@ final class SimulatedWiring implements Wiring {
     }
 
     @Override
-    public Configuration configuration(Configuration founded) {
-        return faultHook.configuration(node.id(), founded);
+    public Configuration configuration(Configuration initial) {
+        return faultHook.configuration(node.id(), initial);
     }
 
     @Override
@@ -132,7 +132,7 @@ final class SimulatedWiring implements Wiring {
                     @Override
                     public void sync(long ticket) {
                         journal.sync(ticket);
-                        if (node.alwaysForcesOnLoop()) {
+                        if (node.alwaysSyncsOnLoop()) {
                             observer.hit(Situation.FORCED_ON_LOOP);
                         }
                     }
@@ -260,9 +260,9 @@ final class SimulatedWiring implements Wiring {
                 observeLogTime(batch.stampMillis());
             }
             machine.begin(slot);
-            execution.execute(slot, value, (command, status, answer) -> {
-                machine.ended(command.command(), status, answer);
-                resultSink.ended(command, status, answer);
+            execution.execute(slot, value, (command, status, result) -> {
+                machine.ended(command.command(), status, result);
+                resultSink.ended(command, status, result);
             });
             machine.end();
         };

@@ -37,7 +37,7 @@ final class SnapshotFacts {
     }
 
     /** Records that a snapshot is durable but unverified. */
-    void isOnTrial(SnapshotStore.Id id) {
+    void recordUnverified(SnapshotStore.Id id) {
         checkWritten(id);
         triedUpTo = Math.max(triedUpTo, id.slot());
     }

@@ -30,7 +30,7 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
     private final Store files;
     private DurableStateMachine<C, R> machine;
     private CheckedStore store;
-    private int lives = 1;
+    private int incarnation = 1;
     private long slot; // the last slot that was started
     private boolean inProgress; // whether that slot is still in progress
 
@@ -43,7 +43,7 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
     }
 
     private CheckedStore store() {
-        return new CheckedStore(workload, machine, files, new SplittableRandom(lives), () -> WHO);
+        return new CheckedStore(workload, machine, files, new SplittableRandom(incarnation), () -> WHO);
     }
 
     private static List<Entry> entry(String key, long value) {
@@ -178,7 +178,7 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
 
     private void restart() {
         store.end(false);
-        if (!(workload.machine(files.next(0, ++lives)) instanceof DurableStateMachine<C, R> next)) {
+        if (!(workload.machine(files.next(0, ++incarnation)) instanceof DurableStateMachine<C, R> next)) {
             throw workload.found("workload: stateMachine(…) returns both durable and non-durable state machines", null);
         }
         machine = next;

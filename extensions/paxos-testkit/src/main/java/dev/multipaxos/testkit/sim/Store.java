@@ -33,9 +33,9 @@ final class Store {
     }
 
     /** {@return the location for the next incarnation} */
-    Place next(int node, int life) {
+    Place next(int node, int incarnation) {
         hasEnded = false;
-        return new Place(node, life, group, number, () -> {
+        return new Place(node, incarnation, group, number, () -> {
             Path directory = files == null ? places.empty() : files;
             files = directory;
             return directory;

@@ -155,7 +155,7 @@ record Swarm(
         if (hasUpgrades(seed) && config.faults().contains(Fault.UPGRADES)) {
             drawn.add(Fault.UPGRADES);
         }
-        if (hasHandOvers(seed) && config.faults().contains(Fault.HAND_OVER)) {
+        if (hasLeadershipTransfers(seed) && config.faults().contains(Fault.HAND_OVER)) {
             drawn.add(Fault.HAND_OVER);
         }
         if (hasNewMembers(seed) && config.faults().contains(Fault.NEW_MEMBERS)) {
@@ -191,7 +191,7 @@ record Swarm(
                 50 + random.nextInt(random.nextBoolean() ? 500 : 20_000),
                 2 << random.nextInt(6),
                 1 + size + random.nextInt(8),
-                answerBytesMax(seed, size + remoteClients));
+                resultBytesMax(seed, size + remoteClients));
         int batchBytesMax = 1 + random.nextInt(generous ? 4_000 : 500);
         int largestBytes = Math.max(batchBytesMax, paddingBytesMax + commandBytesMax + OVERHEAD_BYTES);
         Retention retention = theme.retention(random);
@@ -232,7 +232,7 @@ record Swarm(
      * eviction of sessions, but it allows one result per client. This method uses a separate random generator, so the
      * run's other random choices stay unchanged.
      */
-    private static long answerBytesMax(long seed, int clients) {
+    private static long resultBytesMax(long seed, int clients) {
         SplittableRandom random = new SplittableRandom(~seed);
         long most = random.nextInt(random.nextBoolean() ? 200 : 5_000);
         return random.nextInt(4) == 0 ? 1 << 20 : clients * 160L + most;
@@ -265,46 +265,46 @@ record Swarm(
      * #RECORDED_MAX}. Tests replay such seeds to find known bugs, and a transfer could change a run so that it misses
      * its bug. For other seeds, a separate random generator decides.
      */
-    private static boolean hasHandOvers(long seed) {
+    private static boolean hasLeadershipTransfers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
     }
 
     /**
      * Decides whether the nodes of the run encounter another cluster's store or data directory. The decision is made in
-     * the same way as {@link #hasHandOvers}.
+     * the same way as {@link #hasLeadershipTransfers}.
      */
     private static boolean hasForeignState(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 47)).nextInt(4) == 0;
     }
 
     /**
-     * Decides whether the run has membership changes. The decision is made in the same way as {@link #hasHandOvers}.
+     * Decides whether the run has membership changes. The decision is made in the same way as {@link #hasLeadershipTransfers}.
      */
     private static boolean hasNewMembers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 11)).nextInt(8) == 0;
     }
 
-    /** Decides whether the run has a witness member. The decision is made in the same way as {@link #hasHandOvers}. */
+    /** Decides whether the run has a witness member. The decision is made in the same way as {@link #hasLeadershipTransfers}. */
     private static boolean hasWitness(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 23)).nextInt(8) == 0;
     }
 
     /**
      * Decides whether the network {@linkplain SimulatedNetwork#reportsExits reports exited processes}. The decision is
-     * made in the same way as {@link #hasHandOvers}.
+     * made in the same way as {@link #hasLeadershipTransfers}.
      */
     static boolean reportsExits(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 5)).nextBoolean();
     }
 
-    /** Decides whether the run has zones. The decision is made in the same way as {@link #hasHandOvers}. */
+    /** Decides whether the run has zones. The decision is made in the same way as {@link #hasLeadershipTransfers}. */
     private static boolean hasZones(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;
     }
 
     /**
      * {@return the interval, in log time, at which members compare their states, or 0 for never} As in {@link
-     * #hasHandOvers}, the comparison is disabled for recorded seeds.
+     * #hasLeadershipTransfers}, the comparison is disabled for recorded seeds.
      */
     long intervalMillis() {
         return intervalMillis(parameters.jitterSeed());
@@ -346,7 +346,7 @@ record Swarm(
     }
 
     /** {@return whether a node is an initial member} */
-    boolean isFounder(int node) {
+    boolean isInitialMember(int node) {
         return node <= quorums.voters();
     }
 
@@ -362,11 +362,11 @@ record Swarm(
     }
 
     /**
-     * {@return whether the node is upgraded to the next application version at a given start} The number {@code life}
+     * {@return whether the node is upgraded to the next application version at a given start} The number {@code incarnation}
      * identifies that start.
      */
-    boolean isUpgraded(int node, int life) {
-        long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ life;
+    boolean isUpgraded(int node, int incarnation) {
+        long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ incarnation;
         return has(Fault.UPGRADES) && new SplittableRandom(drawn).nextInt(3) == 0;
     }
 
@@ -453,7 +453,7 @@ record Swarm(
 
     /**
      * {@return whether some reads are leaderless or have bounded staleness} The decision is made in the same way as
-     * {@link #hasHandOvers}.
+     * {@link #hasLeadershipTransfers}.
      */
     boolean readsAnywhere() {
         long seed = parameters.jitterSeed();
@@ -481,10 +481,10 @@ record Swarm(
         if (!drew(Fault.ZONES)) {
             return Math.max(quorums.phase1(), quorums.phase2());
         }
-        Configuration founders = configuration();
+        Configuration initialMembers = configuration();
         int missing = 0; // the size of the largest set that lacks a quorum
-        for (long some = 0; some < 1L << founders.size(); some++) {
-            if (!founders.isPhase1Quorum(some) || !founders.isPhase2Quorum(some)) {
+        for (long some = 0; some < 1L << initialMembers.size(); some++) {
+            if (!initialMembers.isPhase1Quorum(some) || !initialMembers.isPhase2Quorum(some)) {
                 missing = Math.max(missing, Long.bitCount(some));
             }
         }

@@ -26,7 +26,7 @@ public final class Violation extends RuntimeException {
      * @param faults the enabled faults
      * @param strikes the number of fault injections so far, counting only faults that occur at a point in time, such as
      *     a crash
-     * @param asked the number of commands and reads that clients had submitted
+     * @param attemptedCalls the number of commands and reads that clients had submitted
      * @param trace the last steps, or null if the run was not traced
      */
     record Scene(
@@ -35,7 +35,7 @@ public final class Violation extends RuntimeException {
             int groups,
             Set<Fault> faults,
             int strikes,
-            long asked,
+            long attemptedCalls,
             @Nullable Trace trace) {}
 
     Violation(Reproduction reproduction, long event, String what, Scene scene, Throwable cause) {

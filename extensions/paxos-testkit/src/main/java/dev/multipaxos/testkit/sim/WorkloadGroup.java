@@ -52,8 +52,8 @@ final class WorkloadGroup {
         return isLarge && entries >= LARGE_FROM ? LARGE_SNAPSHOT_BYTES : 0;
     }
 
-    void asked(Load.Call call, boolean isRead) {
-        checker.asked((int) call.id(), isRead);
+    void recordCall(Load.Call call, boolean isRead) {
+        checker.recordCall((int) call.id(), isRead);
         if (!isRead) {
             commands.put(call.id(), call.command());
         }
@@ -73,7 +73,7 @@ final class WorkloadGroup {
     /** Proposes a command at a member. The future returns the number of the call. */
     CompletableFuture<Long> propose(int host, HostedGroup.Open<?, Bytes, Bytes> at, Duration deadline) {
         Load.Call call = load.command(host);
-        asked(call, false);
+        recordCall(call, false);
         return recorded(call.id(), at.node().propose(call.command(), deadline));
     }
 
@@ -83,13 +83,13 @@ final class WorkloadGroup {
         Freshness linearizable = Freshness.of(Consistency.LINEARIZABLE);
         Load.Call query = load.query(host);
         if (query != null) {
-            asked(query, true);
+            recordCall(query, true);
             return recorded(
                     query.id(),
                     at.node().read(linearizable, context -> machine.query(context, query.command()), deadline));
         }
         int call = --lastPlainRead;
-        checker.asked(call, true);
+        checker.recordCall(call, true);
         Function<StateMachine.Context, Long> plain = context -> {
             checker.read(call, machine.count);
             return (long) call;

@@ -62,7 +62,7 @@ class DiagramTest {
     @Test
     void the_diagram_marks_crashes_fsyncs_and_lost_or_duplicate_messages() {
         String svg = draw(
-                new Step.AtNode(1, 5, 1, Step.Kind.FORCED, "has forced 1 records"),
+                new Step.AtNode(1, 5, 1, Step.Kind.SYNCED, "has forced 1 records"),
                 new Step.Sent(1, 10, 1, 1, 2, ACCEPT),
                 new Step.Arrived(2, 20, 1, 1, 2, ACCEPT, false),
                 new Step.Arrived(3, 30, 1, 1, 2, ACCEPT, true),

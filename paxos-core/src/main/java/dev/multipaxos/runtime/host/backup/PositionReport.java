@@ -6,8 +6,8 @@ import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupPosition;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ public final class PositionReport {
      *
      * @param replicas returns this host's replica of the group with an id; null if it is not running
      */
-    public static Operated page(
+    public static AdminResponse page(
             HostRequest request, Catalog catalog, IntFunction<@Nullable Replica> replicas, int frameBytes) {
         List<GroupPosition> page = new ArrayList<>();
         if (request.number() == 0) {
@@ -43,7 +43,7 @@ public final class PositionReport {
                 }
             }
         }
-        return new Operated(request.id(), Status.OK, last, 0, 0, GroupPosition.encode(page));
+        return new AdminResponse(request.id(), Status.OK, last, 0, 0, GroupPosition.encode(page));
     }
 
     private static void add(List<GroupPosition> page, int group, IntFunction<@Nullable Replica> replicas) {

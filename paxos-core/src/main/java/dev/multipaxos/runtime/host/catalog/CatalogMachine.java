@@ -8,8 +8,8 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
 import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
@@ -41,10 +41,10 @@ import java.util.function.Function;
  * library versions might execute the same log. Every command must then have the same effect and the same response,
  * including its text, as in those versions.
  */
-public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
+public final class CatalogMachine implements StateMachine<CatalogCommand, CatalogResult> {
 
     public static final Codec<CatalogCommand> COMMANDS = codec(CatalogCodec::encode, CatalogCodec::decodeCommand);
-    public static final Codec<Answer> ANSWERS = codec(CatalogCodec::encode, CatalogCodec::decodeAnswer);
+    public static final Codec<CatalogResult> RESULTS = codec(CatalogCodec::encode, CatalogCodec::decodeResult);
 
     private static final String NO_NUMBERS = "the catalog has run out of ids for groups and moves";
 
@@ -77,7 +77,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     @Override
-    public Answer apply(Context at, CatalogCommand command) {
+    public CatalogResult apply(Context at, CatalogCommand command) {
         if (command instanceof Announce announce) {
             return onAnnounce(announce.host());
         } else if (command instanceof Create create) {
@@ -99,7 +99,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         } else if (command instanceof Upgrade upgrade) {
             return onUpgrade(upgrade);
         } else if (!catalog.isUpgraded()) {
-            return Answer.notYet("the catalog has not been upgraded yet");
+            return CatalogResult.notYet("the catalog has not been upgraded yet");
         } else if (command instanceof Resize resize) {
             return inGroup(resize.name(), group -> onResize(group, resize.replicas(), resize.heard()));
         } else if (command instanceof Cancel cancel) {
@@ -110,9 +110,11 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return onRepair((Repair) command);
     }
 
-    private Answer inGroup(String name, Function<GroupEntry, Answer> change) {
+    private CatalogResult inGroup(String name, Function<GroupEntry, CatalogResult> change) {
         GroupEntry group = catalog.group(name);
-        return group == null || group.ending() ? Answer.refused("there is no " + named(name)) : change.apply(group);
+        return group == null || group.ending()
+                ? CatalogResult.refused("there is no " + named(name))
+                : change.apply(group);
     }
 
     private static String named(String name) {
@@ -123,21 +125,22 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
      * A host id is permanently bound to one storage id. If the host ran with a different data directory, it would
      * bootstrap its groups again without the promises that it made earlier.
      */
-    private Answer onAnnounce(HostEntry host) {
+    private CatalogResult onAnnounce(HostEntry host) {
         HostEntry known = catalog.host(host.id());
         if (known != null && known.storageId() != 0 && known.storageId() != host.storageId()) {
-            return Answer.refused("host " + host.id() + " is known with storage " + Long.toHexString(known.storageId())
-                    + ", and runs with "
-                    + Long.toHexString(host.storageId())
-                    + ". Start it with the directory that it had, and only once. If that is lost,"
-                    + " start the machine with an empty directory and a new id, by join(…), and call retire("
-                    + host.id() + ")");
+            return CatalogResult.refused(
+                    "host " + host.id() + " is known with storage " + Long.toHexString(known.storageId())
+                            + ", and runs with "
+                            + Long.toHexString(host.storageId())
+                            + ". Start it with the directory that it had, and only once. If that is lost,"
+                            + " start the machine with an empty directory and a new id, by join(…), and call retire("
+                            + host.id() + ")");
         }
         if (catalog.isUpgraded() && host.isWitness() && catalog.hasFullReplicas(host.id())) {
-            return Answer.refused(notAWitness(host.id()));
+            return CatalogResult.refused(notAWitness(host.id()));
         }
         catalog.put(known != null && known.retired() ? host.asRetired() : host);
-        return Answer.done(0);
+        return CatalogResult.done(0);
     }
 
     /** {@return why a host that has full replicas (replicas with a state machine) cannot run as a witness} */
@@ -153,7 +156,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
      * hosts is therefore assumed to want the default. For any other group, the application is assumed to have specified
      * the number.
      */
-    private Answer onUpgrade(Upgrade upgrade) {
+    private CatalogResult onUpgrade(Upgrade upgrade) {
         if (!catalog.isUpgraded()) {
             catalog.upgrade();
             List<Integer> initial = upgrade.initialHosts().stream()
@@ -161,12 +164,12 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                     .toList();
             for (GroupEntry group : catalog.groups()) {
                 if (group.replicas() < GroupEntry.REPLICAS_DEFAULT
-                        && group.founders().containsAll(initial)) {
+                        && group.initialMembers().containsAll(initial)) {
                     catalog.put(group.wanting(GroupEntry.UNSTATED));
                 }
             }
         }
-        return Answer.done(0);
+        return CatalogResult.done(0);
     }
 
     private boolean isRetired(int host) {
@@ -174,55 +177,56 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return entry != null && entry.retired();
     }
 
-    private Answer onCreate(Create wanted) {
+    private CatalogResult onCreate(Create wanted) {
         GroupEntry known = catalog.group(wanted.name());
         if (known != null) {
             return onCreateAgain(known, wanted);
         } else if (!catalog.hasNumbers(1)) {
-            return Answer.refused(NO_NUMBERS);
+            return CatalogResult.refused(NO_NUMBERS);
         }
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
         boolean mayGrow = catalog.isUpgraded() && wanted.isDefault();
         int replicas = mayGrow ? GroupEntry.REPLICAS_DEFAULT : wanted.replicas();
-        List<Integer> able = policy.hostsFor(wanted.type());
-        List<Integer> founders = policy.forNew(able, replicas);
-        if (able.size() < wanted.replicas() || founders.size() < (mayGrow ? 1 : replicas)) {
+        List<Integer> eligible = policy.hostsFor(wanted.type());
+        List<Integer> initialHosts = policy.forNew(eligible, replicas);
+        if (eligible.size() < wanted.replicas() || initialHosts.size() < (mayGrow ? 1 : replicas)) {
             long started =
                     catalog.hosts().stream().filter(host -> !host.retired()).count();
-            return new Answer(
+            return new CatalogResult(
                     0,
-                    policy.shortage(named(wanted.name()), wanted.type(), wanted.replicas(), able),
+                    policy.shortage(named(wanted.name()), wanted.type(), wanted.replicas(), eligible),
                     started < wanted.replicas() || policy.awaitsHosts());
         } else if (policy.undescribed() != 0
-                || (policy.unannounced() != 0 && policy.zones().isCrowded(founders))) {
+                || (policy.unannounced() != 0 && policy.zones().isCrowded(initialHosts))) {
             return joining(Math.max(policy.undescribed(), policy.unannounced()));
         }
         int id = catalog.nextNumber();
-        catalog.put(GroupEntry.founded(id, wanted.type(), wanted.name(), founders, replicas)
+        catalog.put(GroupEntry.bootstrapped(id, wanted.type(), wanted.name(), initialHosts, replicas)
                 .seeded(wanted.seed()));
-        return Answer.done(id);
+        return CatalogResult.done(id);
     }
 
-    private static Answer joining(int host) {
-        return Answer.notYet("host " + host + " has not finished joining");
+    private static CatalogResult joining(int host) {
+        return CatalogResult.notYet("host " + host + " has not finished joining");
     }
 
-    private Answer onCreateAgain(GroupEntry known, Create wanted) {
+    private CatalogResult onCreateAgain(GroupEntry known, Create wanted) {
         if (known.ending()) {
-            return Answer.notYet(named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
+            return CatalogResult.notYet(
+                    named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
         } else if (!wanted.seed().equals(GroupEntry.Seed.NONE) && !wanted.seed().equals(known.seed())) {
-            return Answer.refused(
+            return CatalogResult.refused(
                     named(known.name()) + " already exists: remove it first, or restore under another name");
         } else if (!known.type().equals(wanted.type())) {
-            return Answer.refused(named(known.name()) + " is there already, of type \"" + known.type() + "\" and not \""
-                    + wanted.type() + "\"");
+            return CatalogResult.refused(named(known.name()) + " is there already, of type \"" + known.type()
+                    + "\" and not \"" + wanted.type() + "\"");
         } else if (!catalog.isUpgraded() || wanted.isDefault() || wanted.replicas() == known.wanted()) {
-            return Answer.done(known.id());
+            return CatalogResult.done(known.id());
         } else if (known.replicas() == GroupEntry.UNSTATED
-                && wanted.replicas() == known.founders().size()) {
+                && wanted.replicas() == known.initialMembers().size()) {
             return onResize(known, wanted.replicas(), wanted.heard()); // onUpgrade wrongly assumed the default size.
         }
-        return Answer.refused(otherSize(known, wanted.replicas()));
+        return CatalogResult.refused(otherSize(known, wanted.replicas()));
     }
 
     /** {@return why a group that exists cannot be created with another number of replicas} */
@@ -231,11 +235,11 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                 + replicas + ": change the number with setReplicas, or call create without a number";
     }
 
-    private Answer onResize(GroupEntry group, int replicas, List<Integer> heard) {
+    private CatalogResult onResize(GroupEntry group, int replicas, List<Integer> heard) {
         PlacementPolicy policy = new PlacementPolicy(catalog, heard);
         List<Integer> hosts = policy.resized(group, replicas);
         if (hosts.size() != replicas) {
-            return new Answer(
+            return new CatalogResult(
                     0,
                     policy.shortage(named(group.name()), group.type(), replicas, policy.hostsFor(group)),
                     policy.awaitsHosts());
@@ -244,9 +248,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         } else if (mayMove(group)) {
             catalog.put(movingTo(group, hosts).wanting(replicas));
         } else {
-            return Answer.refused(NO_NUMBERS);
+            return CatalogResult.refused(NO_NUMBERS);
         }
-        return Answer.done(group.id());
+        return CatalogResult.done(group.id());
     }
 
     private boolean mayMove(GroupEntry group) {
@@ -258,16 +262,16 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return catalog.isWitness(moving.preferred()) ? moving.preferring(0) : moving;
     }
 
-    private Answer onRemove(Remove wanted) {
+    private CatalogResult onRemove(Remove wanted) {
         GroupEntry group = catalog.group(wanted.name());
         if (group == null) {
-            return Answer.done(0);
+            return CatalogResult.done(0);
         } else if (wanted.force()) {
             catalog.remove(group.id());
         } else {
             catalog.put(group.asEnding());
         }
-        return Answer.done(group.id());
+        return CatalogResult.done(group.id());
     }
 
     /**
@@ -275,7 +279,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
      * freed once the remaining members are too few to choose values. If the name were freed earlier, the remaining
      * members could keep running alongside a new group of the same name.
      */
-    private Answer onEnded(Ended report) {
+    private CatalogResult onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null && group.ending()) {
             GroupEntry left = group.endedOn(report.host());
@@ -285,31 +289,31 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                 catalog.remove(group.id());
             }
         }
-        return Answer.done(report.group());
+        return CatalogResult.done(report.group());
     }
 
-    private Answer onMove(GroupEntry group, int from, int to) {
+    private CatalogResult onMove(GroupEntry group, int from, int to) {
         List<Integer> hosts = group.hosts();
         if (!hosts.contains(from) && hosts.contains(to)) {
-            return Answer.done(group.id());
+            return CatalogResult.done(group.id());
         }
         if (catalog.host(to) == null) {
-            return Answer.notYet("there is no host " + to + ", or it has not finished joining");
+            return CatalogResult.notYet("there is no host " + to + ", or it has not finished joining");
         }
         String problem = !hosts.contains(from)
                 ? "it is on hosts " + hosts
                 : from == to ? renewalProblem(group) : arrivalProblem(group, from, to);
         if (!problem.isEmpty()) {
-            return Answer.refused(
+            return CatalogResult.refused(
                     named(group.name()) + " cannot move from host " + from + " to host " + to + ": " + problem);
         } else if (!mayMove(group)) {
-            return Answer.refused(NO_NUMBERS);
+            return CatalogResult.refused(NO_NUMBERS);
         }
         catalog.put(
                 from == to
                         ? group.rebuildingOn(to, catalog.nextNumber())
                         : movingTo(group, PlacementPolicy.replaced(hosts, from, to)));
-        return Answer.done(group.id());
+        return CatalogResult.done(group.id());
     }
 
     /**
@@ -335,31 +339,31 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
      * change, back to the former hosts. The replicas that the cancelled move has added remain until that change is
      * complete.
      */
-    private Answer onCancel(GroupEntry group) {
+    private CatalogResult onCancel(GroupEntry group) {
         if (!group.isMoving()) {
-            return Answer.done(0);
+            return CatalogResult.done(0);
         }
         List<Integer> former = group.change().formerHosts();
         List<Integer> retired = former.stream().filter(this::isRetired).toList();
         if (!retired.isEmpty()) {
-            return Answer.refused("the move of " + named(group.name()) + " cannot be cancelled, because hosts "
+            return CatalogResult.refused("the move of " + named(group.name()) + " cannot be cancelled, because hosts "
                     + retired + " are retired. Move the group to another host instead");
         } else if (!mayMove(group)) {
-            return Answer.refused(NO_NUMBERS);
+            return CatalogResult.refused(NO_NUMBERS);
         }
         GroupEntry back = former.equals(group.hosts()) ? group : movingTo(group, former);
         catalog.put(
                 group.replicas() == GroupEntry.UNSTATED
                         ? back
                         : back.wanting(group.change().formerReplicas()));
-        return Answer.done(group.id());
+        return CatalogResult.done(group.id());
     }
 
     /**
      * Handles the report that a group has removed a member that the catalog wants to keep. A removed member can never
      * rejoin, so its host gets a new placement with a new member id.
      */
-    private Answer onDropped(Dropped report) {
+    private CatalogResult onDropped(Dropped report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null
                 && group.isMoving()
@@ -367,33 +371,34 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                 && group.staying().stream().anyMatch(one -> one.member() == report.member())) {
             catalog.put(group.rebuildingOn(Placement.hostOf(report.member()), catalog.nextNumber()));
         }
-        return Answer.done(report.group());
+        return CatalogResult.done(report.group());
     }
 
-    private Answer onMoved(Moved report) {
+    private CatalogResult onMoved(Moved report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null && group.isMoving() && group.change().number() == report.number()) {
             catalog.put(group.settled());
         }
-        return Answer.done(report.group());
+        return CatalogResult.done(report.group());
     }
 
-    private Answer onPrefer(GroupEntry group, int host) {
+    private CatalogResult onPrefer(GroupEntry group, int host) {
         if (host != 0 && !group.hosts().contains(host)) {
-            return Answer.refused(
+            return CatalogResult.refused(
                     "host " + host + " cannot lead " + named(group.name()) + ", which is on hosts " + group.hosts());
         } else if (catalog.isWitness(host)) {
-            return Answer.refused("host " + host + " cannot lead " + named(group.name()) + ", because it is a witness");
+            return CatalogResult.refused(
+                    "host " + host + " cannot lead " + named(group.name()) + ", because it is a witness");
         }
         catalog.put(group.preferring(host));
-        return Answer.done(group.id());
+        return CatalogResult.done(group.id());
     }
 
     /** Retires the host only if all of its groups can be placed elsewhere. Otherwise nothing is changed. */
-    private Answer onRetire(Retire wanted) {
+    private CatalogResult onRetire(Retire wanted) {
         int from = wanted.host();
         if (catalog.hosts().stream().allMatch(host -> host.retired() || host.isWitness() || host.id() == from)) {
-            return Answer.refused("host " + from + " cannot be retired, since no other would be left"
+            return CatalogResult.refused("host " + from + " cannot be retired, since no other would be left"
                     + (catalog.hosts().stream().anyMatch(HostEntry::isWitness) ? ", except for witnesses" : ""));
         }
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
@@ -402,7 +407,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             if (!group.ending() && group.hosts().contains(from)) {
                 List<Integer> hosts = policy.without(group, from);
                 if (hosts.isEmpty() || group.moves() == Placement.MOVES_MAX) {
-                    return Answer.notYet("host " + from + " cannot be retired: no other can take its place in "
+                    return CatalogResult.notYet("host " + from + " cannot be retired: no other can take its place in "
                             + named(group.name()) + ", which is on hosts " + group.hosts()
                             + policy.problems(group.type()) + ". Start a new host first, by join(…)"
                             + (catalog.isUpgraded() ? ", or reduce the group's replicas with setReplicas" : ""));
@@ -412,15 +417,15 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             }
         }
         if (!catalog.hasNumbers(targets.size())) {
-            return Answer.refused(NO_NUMBERS);
+            return CatalogResult.refused(NO_NUMBERS);
         }
         targets.forEach((group, hosts) -> catalog.put(movingTo(group, hosts)));
         HostEntry known = catalog.host(from);
         catalog.put(known == null ? new HostEntry(from, 0, List.of(), 0, true) : known.asRetired());
-        return Answer.done(targets.size());
+        return CatalogResult.done(targets.size());
     }
 
-    private Answer onSpread(Spread wanted) {
+    private CatalogResult onSpread(Spread wanted) {
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
         if (policy.unannounced() != 0 || policy.undescribed() != 0) {
             return joining(policy.unannounced() != 0 ? policy.unannounced() : policy.undescribed());
@@ -429,13 +434,13 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         for (int more = 1; more > 0; moves += more) {
             more = moveAll(policy, policy::evenedOut);
         }
-        return Answer.done(moves);
+        return CatalogResult.done(moves);
     }
 
     /** A group that is moving is skipped, so that a repair does not interfere with a request of the application. */
-    private Answer onRepair(Repair wanted) {
+    private CatalogResult onRepair(Repair wanted) {
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
-        return Answer.done(moveAll(policy, group -> group.isMoving() ? group.hosts() : policy.repaired(group)));
+        return CatalogResult.done(moveAll(policy, group -> group.isMoving() ? group.hosts() : policy.repaired(group)));
     }
 
     /** Moves each group to the hosts that the function returns, and returns the number of moves. */

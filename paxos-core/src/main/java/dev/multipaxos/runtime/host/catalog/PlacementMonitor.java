@@ -15,7 +15,7 @@ public final class PlacementMonitor {
     private static final long INTERVAL_NANOS = 1_000_000_000;
 
     /** A problem is logged if it lasts this long. Shorter ones are normal while hosts join or groups move. */
-    private static final long LASTING_NANOS = 5 * INTERVAL_NANOS;
+    private static final long LOG_AFTER_NANOS = 5 * INTERVAL_NANOS;
 
     private record Inputs(long version, List<Integer> heard, boolean isLeader) {}
 
@@ -23,7 +23,7 @@ public final class PlacementMonitor {
     private final int self;
     private volatile Inputs inputs = new Inputs(-1, List.of(), false);
     private volatile PlacementSurvey survey = PlacementSurvey.NONE;
-    private long begunNanos;
+    private long startNanos;
     private List<String> keys = List.of();
     private long keysNanos;
     private List<String> logged = List.of();
@@ -31,7 +31,7 @@ public final class PlacementMonitor {
     public PlacementMonitor(Catalog catalog, int self, long nowNanos) {
         this.catalog = catalog;
         this.self = self;
-        this.begunNanos = nowNanos - INTERVAL_NANOS;
+        this.startNanos = nowNanos - INTERVAL_NANOS;
     }
 
     /** {@return the problems that the last survey found} Any thread may call this. */
@@ -43,11 +43,11 @@ public final class PlacementMonitor {
     public boolean takeDue(List<Integer> heard, boolean isLeader, long nowNanos) {
         log(survey, nowNanos);
         Inputs now = new Inputs(catalog.version(), heard, isLeader);
-        if (nowNanos - begunNanos < INTERVAL_NANOS || now.equals(inputs)) {
+        if (nowNanos - startNanos < INTERVAL_NANOS || now.equals(inputs)) {
             return false;
         }
         inputs = now;
-        begunNanos = nowNanos;
+        startNanos = nowNanos;
         return true;
     }
 
@@ -70,7 +70,7 @@ public final class PlacementMonitor {
         if (!now.equals(keys)) {
             keys = now;
             keysNanos = nowNanos;
-        } else if (!now.equals(logged) && nowNanos - keysNanos >= LASTING_NANOS) {
+        } else if (!now.equals(logged) && nowNanos - keysNanos >= LOG_AFTER_NANOS) {
             now.stream()
                     .filter(key -> !logged.contains(key))
                     .forEach(key ->

@@ -78,8 +78,8 @@ final class PlacementPolicy {
     // ---- choices
 
     /** {@return the hosts for a new group; fewer than requested if there are not enough} */
-    List<Integer> forNew(List<Integer> able, int replicas) {
-        return choose(List.of(), replicas, able, null);
+    List<Integer> forNew(List<Integer> eligible, int replicas) {
+        return choose(List.of(), replicas, eligible, null);
     }
 
     /** {@return the hosts for a group that is resized to {@code replicas}; fewer if there are not enough hosts} */
@@ -105,7 +105,7 @@ final class PlacementPolicy {
         }
         hosts = choose(List.of(), others.size(), others, group);
         int least = group.wanted() == GroupEntry.REPLICAS_DEFAULT
-                ? Math.min(group.actual(), group.founders().size())
+                ? Math.min(group.actual(), group.initialMembers().size())
                 : group.actual();
         return hosts.size() >= least ? hosts : List.of();
     }
@@ -121,12 +121,12 @@ final class PlacementPolicy {
                 || !hosts.stream().allMatch(this::isDescribed)) {
             return hosts;
         }
-        List<Integer> able = hostsFor(group).stream()
+        List<Integer> eligible = hostsFor(group).stream()
                 .filter(host -> group.hosts().contains(host) || (heard.contains(host) && isDescribed(host)))
                 .toList();
-        hosts = choose(hosts, group.wanted(), able, group);
+        hosts = choose(hosts, group.wanted(), eligible, group);
         if (zones.isCrowded(hosts) && zones.hostsWithout().isEmpty()) {
-            List<Integer> afresh = choose(List.of(), hosts.size(), able, group);
+            List<Integer> afresh = choose(List.of(), hosts.size(), eligible, group);
             return afresh.size() == hosts.size() && zones.mostInOne(afresh) < zones.mostInOne(hosts) ? afresh : hosts;
         }
         return hosts;
@@ -288,7 +288,7 @@ final class PlacementPolicy {
     }
 
     /** {@return the message for a group that cannot get the given number of replicas} */
-    String shortage(String group, String type, int replicas, List<Integer> able) {
-        return group + " needs " + replicas + " hosts, and only " + able + " can take it" + problems(type);
+    String shortage(String group, String type, int replicas, List<Integer> eligible) {
+        return group + " needs " + replicas + " hosts, and only " + eligible + " can take it" + problems(type);
     }
 }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 record CatalogStorage(SharedJournal journal, DurableStorage storage) implements DurableStorage {
 
     @Override
-    public Identity open(int node, Bytes foundingRecord) throws StorageException {
-        return journal.open(node, foundingRecord);
+    public Identity open(int node, Bytes bootstrapRecord) throws StorageException {
+        return journal.open(node, bootstrapRecord);
     }
 
     @Override
@@ -76,8 +76,8 @@ record CatalogStorage(SharedJournal journal, DurableStorage storage) implements 
     }
 
     @Override
-    public void foundAnew(Bytes foundingRecord) throws StorageException {
-        storage.foundAnew(foundingRecord);
+    public void foundAnew(Bytes bootstrapRecord) throws StorageException {
+        storage.foundAnew(bootstrapRecord);
     }
 
     @Override

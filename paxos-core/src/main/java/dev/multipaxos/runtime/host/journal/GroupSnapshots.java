@@ -227,7 +227,7 @@ public final class GroupSnapshots implements HostedSnapshots {
         private final int group;
         private final long slot;
         private final boolean isOwn;
-        private final ByteArrayOutputStream begun = new ByteArrayOutputStream();
+        private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
         private @Nullable Writer file;
 
         Spilling(int group, long slot, boolean isOwn) {
@@ -238,8 +238,8 @@ public final class GroupSnapshots implements HostedSnapshots {
 
         @Override
         public void write(byte[] source, int offset, int length) throws StorageException {
-            if (file == null && length <= SMALL_BYTES_MAX - begun.size()) {
-                begun.write(source, offset, length);
+            if (file == null && length <= SMALL_BYTES_MAX - buffer.size()) {
+                buffer.write(source, offset, length);
             } else {
                 file().write(source, offset, length);
             }
@@ -248,30 +248,30 @@ public final class GroupSnapshots implements HostedSnapshots {
         private Writer file() throws StorageException {
             if (file == null) {
                 file = files().createOnTrial(part.number(), slot);
-                file.write(begun.toByteArray(), 0, begun.size());
+                file.write(buffer.toByteArray(), 0, buffer.size());
             }
             return file;
         }
 
         @Override
         public long position() {
-            return file == null ? begun.size() : file.position();
+            return file == null ? buffer.size() : file.position();
         }
 
         @Override
         public Id commit() throws StorageException {
-            if (file == null && fileBytes == 0 && journal.hasSpaceFor(begun.size())) {
-                StateRecord state = new StateRecord(slot, Bytes.wrap(begun.toByteArray()));
+            if (file == null && fileBytes == 0 && journal.hasSpaceFor(buffer.size())) {
+                StateRecord state = new StateRecord(slot, Bytes.wrap(buffer.toByteArray()));
                 Id id = idOf(group, state);
-                prove(new SmallReader(id, state.content()));
+                verify(new SmallReader(id, state.content()));
                 if (keep(state)) {
-                    journal.appendLater(begun.size(), GroupSnapshots.this::restate);
+                    journal.appendLater(buffer.size(), GroupSnapshots.this::restate);
                     return id;
                 }
             }
             Id id = file().commit();
             try (Reader reader = files().open(id)) {
-                prove(reader);
+                verify(reader);
                 // Promote the new snapshot to a verified snapshot before the reader is closed. Closing the reader
                 // deletes an unverified snapshot that is no newer than the current snapshot.
                 files().settle(id);
@@ -282,10 +282,10 @@ public final class GroupSnapshots implements HostedSnapshots {
             return in(group, id);
         }
 
-        private void prove(@Nullable Reader snapshot) throws StorageException {
+        private void verify(@Nullable Reader snapshot) throws StorageException {
             GroupStorage.Owner owner = part.owner();
             if (isOwn && owner != null && snapshot != null) {
-                owner.prove(snapshot);
+                owner.verify(snapshot);
             }
         }
 

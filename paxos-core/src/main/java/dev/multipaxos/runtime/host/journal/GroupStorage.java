@@ -44,7 +44,7 @@ public final class GroupStorage implements DurableStorage {
          *
          * @throws StorageException if the snapshot cannot be restored
          */
-        void prove(SnapshotStore.Reader snapshot) throws StorageException;
+        void verify(SnapshotStore.Reader snapshot) throws StorageException;
     }
 
     static final int READ_BYTES = 1 << 20;
@@ -68,7 +68,7 @@ public final class GroupStorage implements DurableStorage {
     private boolean owesInstalled; // Whether the field "installed" has yet to be written to the journal.
     private Bytes refusal = Bytes.EMPTY;
     private long top; // The highest slot that any record refers to.
-    private long topAtSweep; // The value of top at the last sweep.
+    private long topAtCompaction; // The value of top at the last sweep.
     private long obsoleteUpTo; // A durable snapshot covers the log up to this slot.
     private long trimmedUpTo; // The last truncation point that was passed to the underlying storage.
     private long bytesSinceTrim;
@@ -110,7 +110,7 @@ public final class GroupStorage implements DurableStorage {
             return 0;
         }
         top = Math.max(top, slot);
-        topAtSweep = top;
+        topAtCompaction = top;
         bytesSinceTrim += body.length();
         return held.add(kind, slot, body);
     }
@@ -146,7 +146,7 @@ public final class GroupStorage implements DurableStorage {
     }
 
     @Override
-    public Identity open(int node, Bytes foundingRecord) {
+    public Identity open(int node, Bytes bootstrapRecord) {
         return journal.identity();
     }
 
@@ -168,12 +168,12 @@ public final class GroupStorage implements DurableStorage {
             if (installed > 0) {
                 deliver(new Record.Installed(installed, intact), visitor);
             }
-            boolean isWhole = held.isWhole();
+            boolean isComplete = held.isComplete();
             held.replayTo(group, visitor);
             if (!promised.equals(Ballot.ZERO)) {
                 deliver(new Record.Promised(promised), visitor);
             }
-            if (!isWhole) {
+            if (!isComplete) {
                 readAgain(visitor);
             }
             deliver(new Record.ChosenUpTo(chosenUpTo), visitor);
@@ -370,8 +370,8 @@ public final class GroupStorage implements DurableStorage {
      * @return the last slot whose records must be copied so that old segments can be deleted; 0 if there is none
      */
     synchronized long pass(boolean isUrgent) {
-        boolean holds = !isGone && (isUrgent ? top : topAtSweep) > obsoleteUpTo;
-        topAtSweep = top;
+        boolean holds = !isGone && (isUrgent ? top : topAtCompaction) > obsoleteUpTo;
+        topAtCompaction = top;
         if (!isTailRead) {
             discardTail();
         }

@@ -27,11 +27,11 @@ final class HeldRecords {
 
     private final ArrayList<Held> all = new ArrayList<>();
     private long bytes;
-    private boolean isWhole = true;
+    private boolean isComplete = true;
 
     /** {@return how many additional bytes are buffered} */
     long add(int kind, long slot, Bytes body) {
-        if (!isWhole) {
+        if (!isComplete) {
             return 0;
         }
         all.add((group, visitor) -> visitor.record(group, kind, slot, slot, body));
@@ -48,8 +48,8 @@ final class HeldRecords {
     }
 
     /** {@return whether all records are buffered; if false, the buffer holds only the corrupt ranges} */
-    boolean isWhole() {
-        return isWhole;
+    boolean isComplete() {
+        return isComplete;
     }
 
     /** Discards the records and stops buffering. Returns the number of bytes freed. */
@@ -58,7 +58,7 @@ final class HeldRecords {
         all.removeIf(held -> !(held instanceof Lost));
         all.trimToSize();
         bytes = 0;
-        isWhole = false;
+        isComplete = false;
         return freed;
     }
 

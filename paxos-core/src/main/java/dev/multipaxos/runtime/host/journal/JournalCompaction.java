@@ -28,7 +28,7 @@ final class JournalCompaction {
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 
-    private static final int ASKED_MAX = 256;
+    private static final int REQUESTED_MAX = 256;
     private static final int STEP_BYTES = 128 << 10;
 
     /**
@@ -45,18 +45,18 @@ final class JournalCompaction {
 
     private final SharedJournal journal;
     private final Retention retention;
-    private final Runnable begun;
+    private final Runnable onStart;
     private final ArrayDeque<GroupStorage> unvisited = new ArrayDeque<>();
-    private final Set<GroupStorage> asked = new LinkedHashSet<>(); // The groups that were asked for a snapshot.
+    private final Set<GroupStorage> requested = new LinkedHashSet<>(); // The groups that were asked for a snapshot.
     private final ArrayDeque<GroupStorage> ready = new ArrayDeque<>();
     private final List<GroupTrim> trims = new ArrayList<>();
-    private @Nullable LogCopy copy;
+    private @Nullable LogRelocation copy;
     private boolean isInProgress;
-    private boolean isImpatient; // Snapshot requests have timed out, so this sweep waits for no more snapshots.
+    private boolean hasTimedOut; // Snapshot requests have timed out, so this sweep waits for no more snapshots.
     private boolean wasSpaceLow; // Whether disk space was low when the last sweep began.
-    private long begunPosition;
-    private long askedPosition; // The journal position at the last snapshot request.
-    private long askedNanos;
+    private long startPosition;
+    private long requestedPosition; // The journal position at the last snapshot request.
+    private long requestedNanos;
     private long endedPosition;
     private long repeatedBytes;
     // The journal below this position is not retained for lagging members. 0 if the sweep is not urgent.
@@ -65,16 +65,16 @@ final class JournalCompaction {
     /**
      * Creates an instance after the journal has been replayed.
      *
-     * @param begun runs when a sweep begins
+     * @param onStart runs when a sweep begins
      * @param foundBytes the number of bytes in the replayed journal that no snapshot covers
      */
-    JournalCompaction(SharedJournal journal, Runnable begun, long foundBytes, long nowNanos) {
+    JournalCompaction(SharedJournal journal, Runnable onStart, long foundBytes, long nowNanos) {
         this.journal = journal;
         this.retention = journal.retention();
-        this.begun = begun;
-        this.begunPosition = journal.position() - foundBytes;
-        this.endedPosition = begunPosition;
-        this.askedNanos = nowNanos - URGENT_NANOS;
+        this.onStart = onStart;
+        this.startPosition = journal.position() - foundBytes;
+        this.endedPosition = startPosition;
+        this.requestedNanos = nowNanos - URGENT_NANOS;
     }
 
     boolean hasWork() {
@@ -82,7 +82,7 @@ final class JournalCompaction {
     }
 
     private boolean isComplete() {
-        return copy == null && ready.isEmpty() && asked.isEmpty() && unvisited.isEmpty();
+        return copy == null && ready.isEmpty() && requested.isEmpty() && unvisited.isEmpty();
     }
 
     /** {@return whether a group is waiting for its records to be appended again, and the next step fits on the disk} */
@@ -96,7 +96,7 @@ final class JournalCompaction {
     }
 
     private boolean mayVisit() {
-        return !unvisited.isEmpty() && asked.size() < ASKED_MAX;
+        return !unvisited.isEmpty() && requested.size() < REQUESTED_MAX;
     }
 
     /** {@return how many bytes of the journal are retained for lagging members} */
@@ -110,12 +110,12 @@ final class JournalCompaction {
             beginIfDue(nowNanos);
             return;
         }
-        boolean waitsTooLong = journal.position() - askedPosition > intervalBytes()
-                || (isSpaceLow() && nowNanos - askedNanos > URGENT_NANOS);
+        boolean waitsTooLong = journal.position() - requestedPosition > intervalBytes()
+                || (isSpaceLow() && nowNanos - requestedNanos > URGENT_NANOS);
         if (waitsTooLong) {
-            isImpatient |= !asked.isEmpty();
-            ready.addAll(asked);
-            asked.clear();
+            hasTimedOut |= !requested.isEmpty();
+            ready.addAll(requested);
+            requested.clear();
         }
         while (mayVisit()) {
             visit(unvisited.remove(), nowNanos);
@@ -144,7 +144,7 @@ final class JournalCompaction {
 
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
-        if (nowNanos - askedNanos >= URGENT_NANOS) {
+        if (nowNanos - requestedNanos >= URGENT_NANOS) {
             // While space stays low, wait until the journal has grown by more than the last sweep rewrote. Sweeping
             // sooner would only fill the disk.
             wasSpaceLow &= isSpaceLow();
@@ -156,16 +156,16 @@ final class JournalCompaction {
             journal.sync();
             urgent = journal.position();
         }
-        if (urgent > 0 || journal.position() - begunPosition >= intervalBytes()) {
+        if (urgent > 0 || journal.position() - startPosition >= intervalBytes()) {
             journal.sync();
             isInProgress = true;
-            isImpatient = false;
+            hasTimedOut = false;
             wasSpaceLow = isSpaceLow();
             urgentBelow = Math.min(urgent, journal.position());
-            begunPosition = journal.position();
+            startPosition = journal.position();
             repeatedBytes = 0;
             unvisited.addAll(journal.parts().values());
-            begun.run();
+            onStart.run();
         }
     }
 
@@ -175,11 +175,11 @@ final class JournalCompaction {
             ready.add(part);
             return;
         }
-        (isImpatient ? ready : asked).add(part);
-        askedPosition = journal.position();
-        askedNanos = nowNanos;
+        (hasTimedOut ? ready : requested).add(part);
+        requestedPosition = journal.position();
+        requestedNanos = nowNanos;
         owner.takeSnapshot(() -> journal.later(() -> {
-            if (asked.remove(part)) {
+            if (requested.remove(part)) {
                 ready.add(part);
             }
         }));
@@ -191,24 +191,24 @@ final class JournalCompaction {
         if (last == 0 || part.logBytes() > journal.space().usableBytes() / 2) {
             restate(part, 0);
         } else {
-            copy = new LogCopy(journal, part, last);
+            copy = new LogRelocation(journal, part, last);
         }
     }
 
-    private void continueCopy(LogCopy under) throws StorageException {
+    private void continueCopy(LogRelocation under) throws StorageException {
         repeatedBytes += under.step();
-        if (under.isOver()) {
-            if (!under.isWhole()) {
+        if (under.isDone()) {
+            if (!under.isComplete()) {
                 under.part().cannotBeCopied();
             }
             copy = null;
-            restate(under.part(), under.isWhole() ? begunPosition : 0);
+            restate(under.part(), under.isComplete() ? startPosition : 0);
         }
     }
 
     private void restate(GroupStorage part, long copiedFrom) throws StorageException {
         repeatedBytes += part.restate();
-        trims.add(new GroupTrim(part.number(), part.trimmedUpTo(part.number()), begunPosition, copiedFrom));
+        trims.add(new GroupTrim(part.number(), part.trimmedUpTo(part.number()), startPosition, copiedFrom));
     }
 
     private void end(long nowNanos) throws StorageException {
@@ -219,6 +219,6 @@ final class JournalCompaction {
         trims.clear();
         isInProgress = false;
         endedPosition = journal.position();
-        askedNanos = nowNanos;
+        requestedNanos = nowNanos;
     }
 }

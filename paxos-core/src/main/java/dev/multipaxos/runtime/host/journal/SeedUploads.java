@@ -46,17 +46,18 @@ public final class SeedUploads {
     /**
      * Queues a part of the data for a replica that is not running yet. Any thread may call this.
      *
-     * @param founding the group's bootstrap configuration
+     * @param bootstrapConfig the group's bootstrap configuration
      * @param slot the last slot of the complete data
      * @param then receives the reason for a failure, or an empty string; it runs on the storage thread
      */
-    public void add(GroupStorage replica, BootstrapConfig founding, long slot, SeedPart part, Consumer<String> then) {
+    public void add(
+            GroupStorage replica, BootstrapConfig bootstrapConfig, long slot, SeedPart part, Consumer<String> then) {
         journal.later(() -> {
             List.copyOf(uploads.keySet()).stream()
                     .filter(other -> !journal.has(other.number()))
                     .forEach(this::abandon);
             try {
-                write(replica, founding, slot, part);
+                write(replica, bootstrapConfig, slot, part);
                 then.accept("");
             } catch (IOException | RuntimeException e) { // If the journal has failed, its next write stops the host.
                 then.accept(String.valueOf(e.getMessage()));
@@ -71,7 +72,8 @@ public final class SeedUploads {
         }
     }
 
-    private void write(GroupStorage replica, BootstrapConfig founding, long slot, SeedPart part) throws IOException {
+    private void write(GroupStorage replica, BootstrapConfig bootstrapConfig, long slot, SeedPart part)
+            throws IOException {
         if (!journal.has(replica.number()) || replica.isSeeded(slot)) {
             throw new IOException("the group was removed, or another restore has completed it");
         } else if (journal.space().level() != DiskSpace.Level.PLENTY) {
@@ -82,7 +84,7 @@ public final class SeedUploads {
             replica.openedOffline();
             uploads.put(
                     replica,
-                    new Upload(part.upload(), new HistoryWriter(replica, founding, new HistoryWriter.Syncer())));
+                    new Upload(part.upload(), new HistoryWriter(replica, bootstrapConfig, new HistoryWriter.Syncer())));
             return;
         }
         Upload upload = uploads.get(replica);

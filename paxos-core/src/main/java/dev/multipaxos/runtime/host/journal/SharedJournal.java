@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.snapshot.BackupLeases;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.DiskSpace;
@@ -80,8 +80,8 @@ public final class SharedJournal {
         return new CatalogStorage(this, storage);
     }
 
-    DurableStorage.Identity open(int host, Bytes foundingRecord) throws StorageException {
-        identity = storage.open(host, foundingRecord);
+    DurableStorage.Identity open(int host, Bytes bootstrapRecord) throws StorageException {
+        identity = storage.open(host, bootstrapRecord);
         return identity;
     }
 
@@ -244,10 +244,10 @@ public final class SharedJournal {
     void sync() throws StorageException {
         if (unsynced) {
             Meters by = meters;
-            Meters.Begun begun = by == null ? null : by.force();
+            Meters.TimerSample sample = by == null ? null : by.sync();
             storage.sync();
             if (by != null) {
-                by.forced(begun);
+                by.synced(sample);
             }
             unsynced = false;
             position = storage.durablePosition();

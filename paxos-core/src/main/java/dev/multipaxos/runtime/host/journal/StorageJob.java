@@ -22,7 +22,7 @@ public final class StorageJob implements Job {
     private static final long POLL_MILLIS = 1_000;
 
     private final SharedJournal journal;
-    private final JournalCompaction sweep;
+    private final JournalCompaction compaction;
     private final BatchQueue<JournalWrites> writers;
     private final TimeSource time;
     private final List<JournalWrites> taken = new ArrayList<>();
@@ -34,16 +34,17 @@ public final class StorageJob implements Job {
      * Creates the job after the journal has been replayed.
      *
      * @param writers the queue of groups that have records to write; the journal also uses it to wake this thread
-     * @param swept runs when a sweep (a compaction of the journal) begins, so that the catalog can truncate its log too
+     * @param onCompaction runs when a sweep (a compaction of the journal) begins, so that the catalog can truncate its log too
      */
-    public StorageJob(SharedJournal journal, BatchQueue<JournalWrites> writers, Runnable swept, TimeSource time) {
+    public StorageJob(
+            SharedJournal journal, BatchQueue<JournalWrites> writers, Runnable onCompaction, TimeSource time) {
         this.journal = journal;
         this.writers = writers;
         this.time = time;
         long foundBytes = journal.parts().values().stream()
                 .mapToLong(GroupStorage::logBytes)
                 .sum();
-        this.sweep = new JournalCompaction(journal, swept, foundBytes, time.nanoTime());
+        this.compaction = new JournalCompaction(journal, onCompaction, foundBytes, time.nanoTime());
     }
 
     /**
@@ -62,7 +63,7 @@ public final class StorageJob implements Job {
 
     @Override
     public boolean step() throws StorageException {
-        if (sweep.hasWork()) {
+        if (compaction.hasWork()) {
             writers.wakeUp();
         }
         boolean more = writers.await(isIdle ? POLL_MILLIS : IDLE_MILLIS);
@@ -78,7 +79,7 @@ public final class StorageJob implements Job {
     }
 
     public boolean hasWork() {
-        return !writers.isEmpty() || journal.hasStorageTasks() || sweep.hasWork();
+        return !writers.isEmpty() || journal.hasStorageTasks() || compaction.hasWork();
     }
 
     /** Appends all queued records. The caller must call {@link #sync} next. */
@@ -102,7 +103,7 @@ public final class StorageJob implements Job {
         taken.clear();
         journal.notifyDurable();
         deleteLeaving();
-        sweep.step(time.nanoTime());
+        compaction.step(time.nanoTime());
         writingSinceNanos = 0;
     }
 
@@ -118,7 +119,7 @@ public final class StorageJob implements Job {
                         leaving.stream()
                                 .map(one -> new GroupTrim(one.part().number(), GroupTrim.GONE, end, 0))
                                 .toList(),
-                        sweep.keepBytes());
+                        compaction.keepBytes());
         for (Leaving one : leaving) {
             journal.parts().remove(one.part().number());
             one.part().snapshots().delete();
@@ -135,7 +136,7 @@ public final class StorageJob implements Job {
         writingSinceNanos = time.nanoTime() | 1;
         journal.sync();
         journal.storage().idle();
-        sweep.step(time.nanoTime());
+        compaction.step(time.nanoTime());
         writingSinceNanos = 0;
         isIdle = true;
     }

@@ -8,14 +8,14 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
-import dev.multipaxos.runtime.monitoring.HealthLog;
-import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.monitoring.HealthLog;
+import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
+import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import java.time.Duration;
 import java.util.Collection;
@@ -38,7 +38,7 @@ public final class HostMonitor {
         Collection<List<StoreReporter>> storeReporters();
 
         /** {@return the hosts that are reachable in both directions} */
-        List<Integer> inTouch();
+        List<Integer> reachable();
 
         /** {@return why the host stopped; null while it is running} */
         @Nullable
@@ -116,7 +116,7 @@ public final class HostMonitor {
                 .pendingBytes(requests.bytes())
                 .memoryBytes(own.load().memoryBytes() + requests.bytes() + mailbox.bytes() + waitingBytes)
                 .framesDropped(own.load().framesDropped() + mailbox.dropped())
-                .connected(source.inTouch());
+                .connected(source.reachable());
         stores.addTo(status, source.storeReporters());
         StopReason why = source.stopReason();
         if (why != null) {

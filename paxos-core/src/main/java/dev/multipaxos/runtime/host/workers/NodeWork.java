@@ -87,12 +87,12 @@ public final class NodeWork {
     }
 
     private void apply() {
-        long begun = time.nanoTime();
-        executingSinceNanos = begun | 1;
+        long startNanos = time.nanoTime();
+        executingSinceNanos = startNanos | 1;
         try {
             while (!stopped && node.apply().hasWork()) {
                 node.apply().work(TASKS_AT_ONCE);
-                if (time.nanoTime() - begun >= SHARE_NANOS) {
+                if (time.nanoTime() - startNanos >= SHARE_NANOS) {
                     apply.scheduleNow();
                     break;
                 }
@@ -110,7 +110,7 @@ public final class NodeWork {
         if (!isSnapshotQueued && node.snapshotJob().hasWork()) {
 
             isSnapshotQueued = true;
-            pooledGroup.snapshotCrew().task(pooledGroup, this::writeSnapshot).scheduleNow();
+            pooledGroup.snapshotPool().task(pooledGroup, this::writeSnapshot).scheduleNow();
         }
     }
 

@@ -17,7 +17,7 @@ public interface PooledGroup extends NodeLog.GroupLogContext {
     void failed(Throwable cause);
 
     /** {@return the thread pool that writes the node's next snapshot} */
-    WorkerPool snapshotCrew();
+    WorkerPool snapshotPool();
 
     /** {@return the object that closes the group's state machine; null if the group has no store} */
     default @Nullable StoreLifecycle storeLifecycle() {

@@ -62,7 +62,7 @@ public final class StoreCleaner implements PooledGroup {
     public void requestTurn() {} // A deletion has no result for the event loop.
 
     @Override
-    public WorkerPool snapshotCrew() {
+    public WorkerPool snapshotPool() {
         return pool;
     }
 

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
-import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
+import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
 import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
@@ -54,12 +54,12 @@ class CatalogMachineTest {
     private CatalogMachine machine = new CatalogMachine(catalog);
     private final List<Integer> heard = new ArrayList<>();
 
-    private Answer apply(CatalogCommand command) {
+    private CatalogResult apply(CatalogCommand command) {
         return machine.apply(AT, CatalogMachine.COMMANDS.decode(CatalogMachine.COMMANDS.encode(command)));
     }
 
     private int done(CatalogCommand command) {
-        Answer answer = apply(command);
+        CatalogResult answer = apply(command);
         assertThat(answer.refusal()).isEmpty();
         return answer.number();
     }
@@ -451,7 +451,7 @@ class CatalogMachineTest {
             for (int slot = 0; slot < 200; slot++) {
                 Set<List<Integer>> before = runningMembers();
                 CatalogCommand command = slot == seed ? new Upgrade(List.of(1)) : randomCommand(random);
-                checksum.update(CatalogMachine.ANSWERS.encode(apply(command)).toArray());
+                checksum.update(CatalogMachine.RESULTS.encode(apply(command)).toArray());
                 byte[] snapshot = snapshot();
                 checksum.update(snapshot);
                 before.removeAll(runningMembers());

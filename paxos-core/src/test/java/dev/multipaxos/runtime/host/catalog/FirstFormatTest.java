@@ -50,7 +50,7 @@ class FirstFormatTest {
                 var answer = machine.apply(new At(slot, Instant.EPOCH), CatalogMachine.COMMANDS.decode(command));
                 ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
                 machine.snapshot().writeTo(snapshot);
-                checksum.update(CatalogMachine.ANSWERS.encode(answer).toArray());
+                checksum.update(CatalogMachine.RESULTS.encode(answer).toArray());
                 checksum.update(snapshot.toByteArray());
                 if (restores) {
                     catalog = new Catalog();

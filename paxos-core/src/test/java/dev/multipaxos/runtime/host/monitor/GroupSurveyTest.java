@@ -183,7 +183,7 @@ class GroupSurveyTest {
     @Test
     void a_group_stays_under_replicated_until_its_move_from_an_unreachable_host_is_complete() {
         GroupEntry leaving =
-                GroupEntry.founded(1, "t", "a", List.of(1, 2, 5), 3).movingTo(List.of(1, 2, 3), 2);
+                GroupEntry.bootstrapped(1, "t", "a", List.of(1, 2, 5), 3).movingTo(List.of(1, 2, 3), 2);
         Consumer<Group> recently = group -> group.move = 1;
 
         assertThat(reasons(recently.andThen(group -> group.entry = leaving)))
@@ -213,9 +213,9 @@ class GroupSurveyTest {
                 .build());
 
         survey.addCatalog(List.of(
-                GroupEntry.founded(1, "t", "down", List.of(3), 1),
-                GroupEntry.founded(2, "t", "leaving", List.of(3), 1).movingTo(List.of(2), 4),
-                GroupEntry.founded(3, "t", "up", List.of(2, 3), 2)));
+                GroupEntry.bootstrapped(1, "t", "down", List.of(3), 1),
+                GroupEntry.bootstrapped(2, "t", "leaving", List.of(3), 1).movingTo(List.of(2), 4),
+                GroupEntry.bootstrapped(3, "t", "up", List.of(2, 3), 2)));
 
         assertThat(survey.status(2, 0, List.of()).affected())
                 .containsExactly(new AffectedGroups(

@@ -5,11 +5,11 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.AnsweredReads;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.util.CompletedReads;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Objects;
@@ -82,7 +82,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     ConnectionPin pin;
 
     private @Nullable RetryGuard guard; // null until a query is first sent
-    private final Codec<R> answers;
+    private final Codec<R> results;
 
     /** A command's sequence number in the session; 0 until one is assigned. */
     private long sequence;
@@ -104,14 +104,14 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     private long sentNanos;
     private volatile boolean unwanted;
 
-    private @Nullable Bytes answer;
+    private @Nullable Bytes result;
 
     public ClientCall(
             String group,
             Request request,
             Bytes payload,
             long deadlineNanos,
-            Codec<R> answers,
+            Codec<R> results,
             ClientRequestBudget budget,
             Callbacks callbacks) {
         super(deadlineNanos, payload.length(), budget, callbacks);
@@ -120,7 +120,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         this.known = request.known();
         this.payload = payload;
 
-        this.answers = answers;
+        this.results = results;
     }
 
     public boolean isCommand() {
@@ -128,14 +128,14 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     }
 
     /** {@return the guard of this query's retries} The change feed runs no application code, and needs none. */
-    RetryGuard guard(AnsweredReads answered) {
+    RetryGuard guard(CompletedReads completedReads) {
         if (guard == null) {
             boolean isRepeated = known != 0 && known != Digest.NOTHING; // a watch that has had a result
             guard = callersGuard != null
                     ? callersGuard
                     : isFeed()
                             ? RetryGuard.lenient()
-                            : new RetryGuard(() -> isRepeated || answered.isFamiliar(queryClass, payload));
+                            : new RetryGuard(() -> isRepeated || completedReads.isFamiliar(queryClass, payload));
         }
         return guard;
     }
@@ -304,13 +304,13 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     }
 
     /** {@return whether the call was abandoned or its deadline has passed} */
-    public boolean isOver(long nowNanos) {
+    public boolean isDone(long nowNanos) {
         return unwanted || nowNanos - deadlineNanos >= 0;
     }
 
     /** {@return the digest of the result} The call must have succeeded. */
     long digest() {
-        return Digest.of(Objects.requireNonNull(answer));
+        return Digest.of(Objects.requireNonNull(result));
     }
 
     /**
@@ -332,7 +332,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             if (window != null) {
                 window.onResponse(encoded.length());
             }
-            answer = encoded;
+            result = encoded;
             end(null);
         }
     }
@@ -340,7 +340,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     @Override
     R result() {
         try {
-            return answers.decode(Objects.requireNonNull(answer));
+            return results.decode(Objects.requireNonNull(result));
         } finally {
             Thread.interrupted(); // The codec may have set the interrupt flag, which would fail the callback.
         }

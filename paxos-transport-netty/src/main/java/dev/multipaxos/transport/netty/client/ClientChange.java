@@ -65,7 +65,7 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
         } else if (base < 0) {
             return null;
         }
-        leaders.ask(member);
+        leaders.onRequestSent(member);
         return new ClientMessage.ChangeMembers(new ChangeRequest(
                 id,
                 base,
@@ -131,7 +131,7 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
 
     @Override
     public boolean endIfDue(long nowNanos, String lastError) {
-        if (!proposed && leaders.withdraw(cancelled, leftNanos(nowNanos)) && leaders.isOver(cancelled, nowNanos)) {
+        if (!proposed && leaders.withdraw(cancelled, leftNanos(nowNanos)) && leaders.isDone(cancelled, nowNanos)) {
             endWithout(reason());
         }
         return super.endIfDue(nowNanos, lastError);

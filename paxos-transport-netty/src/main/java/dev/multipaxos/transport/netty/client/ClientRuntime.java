@@ -47,8 +47,8 @@ public final class ClientRuntime {
         void close();
     }
 
-    private static final long SWEEP_MILLIS = 20;
-    private static final long WATCH_SWEEP_NANOS = 200_000_000;
+    private static final long TIMEOUT_CHECK_MILLIS = 20;
+    private static final long WATCH_CHECK_NANOS = 200_000_000;
 
     /** What a server says when it has reached its limit of clients. A refusal contains only text. */
     private static final String SERVER_FULL = "(option clientConnectionsMax)";
@@ -67,7 +67,7 @@ public final class ClientRuntime {
     private @Nullable Future<?> idleTimer;
 
     /**
-     * The groups that the next {@link #sweep} checks for timeouts and retries. Every group with pending calls is in
+     * The groups that the next {@link #checkTimeouts} checks for timeouts and retries. Every group with pending calls is in
      * this set or in {@link #watching}.
      */
     private final Set<GroupClient> busy = new LinkedHashSet<>();
@@ -84,8 +84,8 @@ public final class ClientRuntime {
     /** The number of events being handled. A handler that closes a connection causes nested events. */
     private int depth;
 
-    private long watchSweepNanos;
-    private boolean sweeping;
+    private long watchCheckNanos;
+    private boolean checkScheduled;
     private boolean closed;
 
     public ClientRuntime(
@@ -102,7 +102,7 @@ public final class ClientRuntime {
         this.clusterFactory = cluster;
         this.connector = connector;
         this.callbacks = callbacks;
-        this.watchSweepNanos = connector.nanoTime();
+        this.watchCheckNanos = connector.nanoTime();
         this.foreignServers = new ForeignServers(connector.settings().servers());
         this.cluster = cluster.apply(connector, this);
     }
@@ -198,7 +198,7 @@ public final class ClientRuntime {
             group.isFlushDue = true;
             toFlush.add(group);
             busy.add(group);
-            sweepSoon();
+            scheduleTimeoutCheck();
         }
     }
 
@@ -243,19 +243,19 @@ public final class ClientRuntime {
         cluster.flush();
     }
 
-    private void sweepSoon() {
-        if (!sweeping && !closed && !(busy.isEmpty() && watching.isEmpty())) {
-            sweeping = true;
-            connector.loop().schedule(() -> runTask(this::sweep), SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    private void scheduleTimeoutCheck() {
+        if (!checkScheduled && !closed && !(busy.isEmpty() && watching.isEmpty())) {
+            checkScheduled = true;
+            connector.loop().schedule(() -> runTask(this::checkTimeouts), TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     /** A single timer for all calls. It fails expired calls, and retries calls that got no response. */
-    private void sweep() {
-        sweeping = false;
+    private void checkTimeouts() {
+        checkScheduled = false;
         long now = connector.nanoTime();
-        if (now - watchSweepNanos >= WATCH_SWEEP_NANOS) {
-            watchSweepNanos = now;
+        if (now - watchCheckNanos >= WATCH_CHECK_NANOS) {
+            watchCheckNanos = now;
             busy.addAll(watching);
             watching.clear();
         }
@@ -273,7 +273,7 @@ public final class ClientRuntime {
                 wake(group);
             }
         }
-        sweepSoon();
+        scheduleTimeoutCheck();
     }
 
     private void checkIdle() {
@@ -309,12 +309,12 @@ public final class ClientRuntime {
         Set<CommandCalls> closing = new HashSet<>();
         for (GroupClient group : cluster.groups()) {
             for (CommandCalls session : group.sessions()) {
-                Runnable answered = () -> {
+                Runnable onSessionClosed = () -> {
                     if (closing.remove(session) && closing.isEmpty()) {
                         done.run();
                     }
                 };
-                if (session.closeSession(answered)) {
+                if (session.closeSession(onSessionClosed)) {
                     closing.add(session);
                 }
             }

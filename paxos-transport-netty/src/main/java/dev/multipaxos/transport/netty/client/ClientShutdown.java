@@ -37,11 +37,11 @@ final class ClientShutdown {
      */
     void await(Thread thread, Thread called) {
         boolean interrupted = false;
-        long begun = System.nanoTime();
-        long looked = begun;
+        long startNanos = System.nanoTime();
+        long looked = startNanos;
         while (thread.getState() != Thread.State.TERMINATED && !isExiting(called) && remainingNanos > 0) {
             if (thread.getState() == Thread.State.NEW) {
-                if (System.nanoTime() - begun > START_NANOS) {
+                if (System.nanoTime() - startNanos > START_NANOS) {
                     break;
                 }
                 LockSupport.parkNanos(1_000_000);

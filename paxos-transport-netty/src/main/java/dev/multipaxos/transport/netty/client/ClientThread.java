@@ -40,7 +40,7 @@ public final class ClientThread {
     private final CallRouter router;
     private final Queue<PendingCall<?>> submitted = new ConcurrentLinkedQueue<>();
     private final Set<ClientWatch<?>> watches = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean handOverPending = new AtomicBoolean();
+    private final AtomicBoolean flushPending = new AtomicBoolean();
     private volatile boolean closed;
 
     /** Starts a client, which connects in the background. */
@@ -125,7 +125,7 @@ public final class ClientThread {
     /** Queues a call and wakes the event loop. */
     public void submit(PendingCall<?> call) {
         submitted.add(call);
-        if (!handOverPending.get() && handOverPending.compareAndSet(false, true)) {
+        if (!flushPending.get() && flushPending.compareAndSet(false, true)) {
             try {
                 callbacks.loop().execute(this::onSubmitted);
             } catch (RejectedExecutionException e) { // the client was closed concurrently
@@ -138,13 +138,13 @@ public final class ClientThread {
 
     /** Passes all submitted calls to the event loop. Calls submitted during the flush are sent by the next flush. */
     private void onSubmitted() {
-        handOverPending.set(false);
-        handOver();
+        flushPending.set(false);
+        flushSubmitted();
         callbacks.watch();
         router.flush();
     }
 
-    private void handOver() {
+    private void flushSubmitted() {
         for (PendingCall<?> call = submitted.poll(); call != null; call = submitted.poll()) {
             router.add(call);
         }
@@ -163,7 +163,7 @@ public final class ClientThread {
      * these calls.
      */
     private void endInPlaceOfLoop(boolean all) {
-        handOver();
+        flushSubmitted();
         if (all) {
             router.failAll();
         } else {
@@ -187,7 +187,7 @@ public final class ClientThread {
             watches.forEach(watch -> watch.fail(PendingCall.closedException(false)));
             CountDownLatch sessionsClosed = new CountDownLatch(1);
             callbacks.loop().execute(() -> {
-                handOver();
+                flushSubmitted();
                 router.close(sessionsClosed::countDown);
             });
             if (!awaitSessionsClosed(sessionsClosed)) {

@@ -58,7 +58,7 @@ public final class ClientWatch<R> implements Watch {
         this.ended = new ClientFuture<>(callbacks.loop());
     }
 
-    public void ask() {
+    public void sendQuery() {
         if (ended.isDone()) {
             return;
         }
@@ -73,14 +73,14 @@ public final class ClientWatch<R> implements Watch {
             return;
         }
         call = next;
-        CompletableFuture<R> unused = next.whenComplete((answer, failure) -> onEnd(next, answer, failure));
+        CompletableFuture<R> unused = next.whenComplete((result, failure) -> onEnd(next, result, failure));
         send.accept(next);
         if (ended.isDone()) { // A concurrent close may have missed this call.
             next.giveUp();
         }
     }
 
-    private void onEnd(ClientCall<R> query, @Nullable R answer, @Nullable Throwable failure) {
+    private void onEnd(ClientCall<R> query, @Nullable R result, @Nullable Throwable failure) {
         if (ended.isDone()) {
             return;
         } else if (failure != null && (failure instanceof PaxosException.NotHere || query.mayBeFatal())) {
@@ -96,19 +96,19 @@ public final class ClientWatch<R> implements Watch {
         warned = false;
         long digest = query.digest();
         if (digest == known && query.hasSeenCrash()) { // The query has asked for an immediate response.
-            ask();
+            sendQuery();
             return;
         } else if (digest == known) { // The member does not support watches, or the query was not a long poll.
-            askLater();
+            sendQueryLater();
             return;
         }
         known = digest;
         try {
-            listener.accept(answer);
+            listener.accept(result);
         } catch (Throwable e) {
             LOG.error("a watch listener threw an exception; it will still receive the next result", e);
         }
-        ask();
+        sendQuery();
     }
 
     private void retry(Throwable failure) {
@@ -116,14 +116,14 @@ public final class ClientWatch<R> implements Watch {
             warned = true;
             LOG.warn("a watch query failed and will be retried until it succeeds: {}", failure.getMessage());
         }
-        askLater();
+        sendQueryLater();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
-    private void askLater() {
+    private void sendQueryLater() {
         if (!callbacks.loop().isShuttingDown()) { // The loop shuts down when the client is closed.
             long pause = Backoff.delay(PAUSE_MILLIS, PAUSE_MILLIS_MAX, failures);
-            callbacks.loop().schedule(this::ask, pause, TimeUnit.MILLISECONDS);
+            callbacks.loop().schedule(this::sendQuery, pause, TimeUnit.MILLISECONDS);
         }
     }
 

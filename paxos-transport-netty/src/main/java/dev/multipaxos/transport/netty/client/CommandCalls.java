@@ -3,12 +3,12 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.session.ResendWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.PeerText;
@@ -230,7 +230,7 @@ public final class CommandCalls {
 
     private boolean sendOpening(long now) {
         openingFrame = frames.id();
-        frames.add(session.ask(CommandCalls::nonce, now));
+        frames.add(session.openCommand(CommandCalls::nonce, now));
         openingInFlight = frames.send(link, isPriority);
         return openingInFlight;
     }

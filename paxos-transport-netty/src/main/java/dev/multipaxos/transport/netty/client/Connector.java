@@ -1,10 +1,10 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.util.AnsweredReads;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.connect.Dialer;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.util.CompletedReads;
 import io.netty.channel.EventLoop;
 
 /** A client's {@link Dialer}, together with the state that all of its connections and groups share. */
@@ -12,7 +12,7 @@ public final class Connector extends Dialer {
     private final StaleWatchWarning staleWatches = new StaleWatchWarning();
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
-    private final AnsweredReads answeredReads = new AnsweredReads();
+    private final CompletedReads completedReads = new CompletedReads();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         super(settings, loops, loop, resolver);
@@ -34,8 +34,8 @@ public final class Connector extends Dialer {
         return responses;
     }
 
-    AnsweredReads answeredReads() {
-        return answeredReads;
+    CompletedReads completedReads() {
+        return completedReads;
     }
 
     public long idleNanos() {

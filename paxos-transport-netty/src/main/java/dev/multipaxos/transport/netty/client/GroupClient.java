@@ -316,7 +316,7 @@ public final class GroupClient {
     }
 
     private boolean expire(ClientCall<?> call, long now, Route route) {
-        if (!call.isOver(now)) {
+        if (!call.isDone(now)) {
             if (call.isWatch()) {
                 connector.staleWatches().check(call, route, now);
             }

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
+import dev.multipaxos.util.Backoff;
 
 /**
  * Decides when a client gives up on a presumed leader that does not respond to its calls. After half of the timeout,

@@ -71,8 +71,8 @@ public final class MembersCalls {
                                 + " it");
                 continue;
             }
-            ClientMessage question = call.nextRequest(link.node());
-            if (question != null && link.offer(question)) {
+            ClientMessage request = call.nextRequest(link.node());
+            if (request != null && link.offer(request)) {
                 sentNanos = now;
                 silentSinceNanos = silentSinceNanos == 0 ? now : silentSinceNanos;
             }

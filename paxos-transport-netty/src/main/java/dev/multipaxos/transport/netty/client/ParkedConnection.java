@@ -24,7 +24,7 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     private static final Logger LOG = LoggerFactory.getLogger(ParkedConnection.class);
 
     /** The wait for a response, in retry intervals. It is long, because no other member has the query's state. */
-    private static final int PATIENCE = 4;
+    private static final int TIMEOUT_INTERVALS = 4;
 
     /** A connection at the moment when its link leaves it. */
     record Left(
@@ -66,7 +66,7 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     }
 
     /** {@return whether the connection is closed or no longer needed} */
-    boolean isOver() {
+    boolean isDone() {
         return isClosed || (!left.anchor().isPinned() && queries.isEmpty());
     }
 
@@ -77,7 +77,7 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
 
     void onTime(long now) {
         window.onTime(now);
-        if (queries.hasTimedOut(now, PATIENCE * connector.retryNanos()) || queries.isHalfOver(now)) {
+        if (queries.hasTimedOut(now, TIMEOUT_INTERVALS * connector.retryNanos()) || queries.isHalfOver(now)) {
             returnQueries();
         }
     }

@@ -64,7 +64,7 @@ public final class ParkedConnections {
     }
 
     public void closeUnused() {
-        closeIf(ParkedConnection::isOver);
+        closeIf(ParkedConnection::isDone);
     }
 
     public void close() {

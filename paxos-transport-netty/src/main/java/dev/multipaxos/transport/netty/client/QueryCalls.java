@@ -1,10 +1,10 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Backoff;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerFate;
+import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
@@ -123,7 +123,7 @@ public final class QueryCalls {
     }
 
     private RetryGuard guard(ClientCall<?> query) {
-        return query.guard(connector.answeredReads());
+        return query.guard(connector.completedReads());
     }
 
     /**
@@ -180,13 +180,13 @@ public final class QueryCalls {
         if (result.status() == ClientMessage.Status.STOPPED && result.payload().length() > 0) {
             guard(query).onCrashed(link.voters());
         } else {
-            guard(query).onAnswered();
+            guard(query).onResponse();
         }
         switch (result.status()) {
             case OK -> {
                 link.progress();
                 if (query.callersGuard == null) {
-                    connector.answeredReads().add(query.queryClass, query.payload);
+                    connector.completedReads().add(query.queryClass, query.payload);
                 }
                 if (query.pin != null) {
                     query.pin.attach(link.anchor());
@@ -223,7 +223,7 @@ public final class QueryCalls {
     public void onRefused(long frame) {
         ClientCall<?> query = inFlight.remove(frame);
         if (query != null) {
-            guard(query).onAnswered();
+            guard(query).onResponse();
             requeue(query);
         }
     }

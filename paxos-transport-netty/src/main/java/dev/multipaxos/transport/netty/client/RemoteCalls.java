@@ -7,10 +7,10 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the group's name; empty for a standalone cluster
  */
-public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> answers) {
+public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> results) {
 
     public CompletableFuture<R> propose(C command, @Nullable Bookmark seen, Duration deadline) {
         return call(ClientCall.Request.command(seen), command, deadline);
@@ -47,7 +47,7 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
                 listener,
                 thread.callbacks());
         thread.register(watch);
-        watch.ask();
+        watch.sendQuery();
         return watch;
     }
 
@@ -84,7 +84,7 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
         boolean isPriority = PriorityCalls.isActive();
         ClientRequestBudget budget = thread.reserve(payload.length(), isPriority);
         ClientCall<R> call = new ClientCall<>(
-                group, request, payload, thread.deadlineNanos(deadline), answers, budget, thread.callbacks());
+                group, request, payload, thread.deadlineNanos(deadline), results, budget, thread.callbacks());
         call.isPriority = isPriority;
         return call;
     }

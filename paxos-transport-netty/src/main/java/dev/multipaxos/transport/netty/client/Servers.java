@@ -1,8 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.util.Backoff;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

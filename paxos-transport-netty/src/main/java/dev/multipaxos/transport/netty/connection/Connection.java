@@ -183,7 +183,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
      * Passes the channel to a handler that receives the undecoded bytes from now on. This object gets no further
      * events, not even {@link #onClosed}.
      */
-    public final void handOver(Channel channel, ChannelHandler successor) {
+    public final void replaceHandler(Channel channel, ChannelHandler successor) {
         cancel(deadline);
         cancel(intervals);
         channel.pipeline().replace(this, null, successor);
@@ -211,9 +211,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
      * Refuses the connection by sending a hello instead of a textual reason, so that the peer can evaluate the hello
      * itself. Then closes the connection. Further inbound frames are ignored.
      */
-    public final void refuse(ChannelHandlerContext context, Bytes answer) {
+    public final void refuse(ChannelHandlerContext context, Bytes response) {
         closing(context.channel());
-        context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, answer))
+        context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, response))
                 .addListener(ChannelFutureListener.CLOSE);
     }
 

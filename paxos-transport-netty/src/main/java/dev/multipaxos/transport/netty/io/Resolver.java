@@ -55,7 +55,7 @@ public final class Resolver implements AutoCloseable {
             return;
         }
         lookups.execute(() ->
-                lookUp(address, attempt, (found, trouble) -> loop.execute(() -> then.accept(found, trouble))));
+                lookUp(address, attempt, (found, error) -> loop.execute(() -> then.accept(found, error))));
     }
 
     private static void lookUp(

@@ -127,7 +127,7 @@ public final class WriteQueue {
         ByteBuf into = pending;
         if (into != null && into.readableBytes() + bytes > BUFFER_BYTES_MAX) {
             pending = null; // The event loop owns the buffer now, even if the next allocation fails.
-            handOver(into);
+            writeBuffer(into);
             into = null;
         }
         if (into == null) {
@@ -147,14 +147,14 @@ public final class WriteQueue {
         }
         pending = null;
         lastTurnBytes = Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, full.readableBytes()));
-        handOver(full);
+        writeBuffer(full);
     }
 
     /**
      * Writes a buffer. During a long turn, each full buffer is sent without waiting for the flush. The arriving data
      * shows the peer that this node is alive.
      */
-    private void handOver(ByteBuf full) {
+    private void writeBuffer(ByteBuf full) {
         Channel to = channel;
         if (to != null) {
             write(to, full);

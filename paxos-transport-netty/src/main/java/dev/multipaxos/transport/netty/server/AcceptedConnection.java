@@ -39,7 +39,7 @@ public final class AcceptedConnection extends Connection {
     private long reportedNanos; // when this side last told the member that data is arriving
     private long client;
     private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
-    private boolean mayVouch; // whether a relaying member may still replace that identity
+    private boolean acceptsRelayedCaller; // whether a relaying member may still replace that identity
     private boolean isRelayed; // whether this member relays the connection to another member
 
     AcceptedConnection(
@@ -83,13 +83,13 @@ public final class AcceptedConnection extends Connection {
             reject(context, authenticationError, Bytes.EMPTY);
             return;
         }
-        Bytes answer = receiver.hello(0);
+        Bytes response = receiver.hello(0);
         if (verdict.node() != 0) {
             sender = new InboundConnections.Sender(verdict.node(), kind);
             inboundConnections.admitPeer(sender, this);
         } else if (kind != Frame.HELLO) {
             throw new FrameException("identified as a client, but sent a hello that only nodes may send");
-        } else if (relays(context, hello, answer)) {
+        } else if (relays(context, hello, response)) {
             return;
         } else {
             client = inboundConnections.admitClient(this);
@@ -98,11 +98,11 @@ public final class AcceptedConnection extends Connection {
                 return;
             }
             caller = inboundConnections.caller(names());
-            mayVouch = true;
+            acceptsRelayedCaller = true;
             writeQueue.connected(channel);
         }
         admit(frameBytesMax);
-        send(context, Frame.HELLO, answer);
+        send(context, Frame.HELLO, response);
         if (sender != null) {
             reportProgress(context, sender);
         }
@@ -141,11 +141,11 @@ public final class AcceptedConnection extends Connection {
 
     @Override
     public void onRelay(Bytes body) throws FrameException {
-        if (!mayVouch) {
+        if (!acceptsRelayedCaller) {
             throw new FrameException("sent a relay frame that does not directly follow a client's handshake");
         }
-        mayVouch = false;
-        caller = inboundConnections.vouchedCaller(names(), RelayedCaller.decode(body));
+        acceptsRelayedCaller = false;
+        caller = inboundConnections.relayedCaller(names(), RelayedCaller.decode(body));
     }
 
     /**
@@ -160,10 +160,10 @@ public final class AcceptedConnection extends Connection {
         return node == 0 ? names.identityProblem() : names.problem(node);
     }
 
-    private void reject(ChannelHandlerContext context, String why, Bytes answer) {
+    private void reject(ChannelHandlerContext context, String why, Bytes response) {
         inboundConnections.warnOfRefusal(channel, remote(), "was refused", why);
-        if (answer.length() > 0) {
-            refuse(context, answer);
+        if (response.length() > 0) {
+            refuse(context, response);
         } else {
             refuse(context, why);
         }
@@ -180,7 +180,7 @@ public final class AcceptedConnection extends Connection {
     }
 
     /** Closes the connection after all previously queued writes. May be called from any thread. */
-    public void closeAfterAnswers() {
+    public void closeAfterResponses() {
         channel.eventLoop().execute(() -> closeAfterWrites(channel));
     }
 
@@ -201,7 +201,7 @@ public final class AcceptedConnection extends Connection {
     public void onData(Bytes frame) {
         InboundConnections.Sender from = sender;
         if (from == null) {
-            mayVouch = false;
+            acceptsRelayedCaller = false;
             receiver.onClient(client, caller, frame);
         } else if (from.hello() == Frame.BULK_HELLO) {
             receiver.onBulk(from.node(), frame);

@@ -166,7 +166,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
      * @param relay the certificate of the connection that vouches for the client; null without TLS
      * @throws FrameException if the statement must not be believed, or would lift the client's restrictions
      */
-    Caller vouchedCaller(@Nullable CertificateNames relay, RelayedCaller client) throws FrameException {
+    Caller relayedCaller(@Nullable CertificateNames relay, RelayedCaller client) throws FrameException {
         if (relay == null ? !client.name().isEmpty() : !members.includes(relay)) {
             throw new FrameException("vouched for a client without the certificate of a current member");
         } else if (authorizer != null) {

@@ -1,7 +1,6 @@
 package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.transport.netty.NettyOptions;
@@ -15,6 +14,7 @@ import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.TransientRefusal;
 import io.netty.channel.Channel;
@@ -213,7 +213,7 @@ public final class PeerLink {
 
     private void resolveAndConnect() {
         reconnectTask = null;
-        if (isOver()) {
+        if (stopIfUnneeded()) {
             return;
         }
         HostPort to = address;
@@ -229,7 +229,7 @@ public final class PeerLink {
     }
 
     /** {@return whether the link is no longer needed} In that case it stops and can be started again. */
-    private boolean isOver() {
+    private boolean stopIfUnneeded() {
         if (closed || !use.isWanted()) {
             started = false;
             use.notConnected(false);
@@ -238,7 +238,7 @@ public final class PeerLink {
     }
 
     private void connect(HostPort to, InetSocketAddress socketAddress) {
-        if (isOver()) {
+        if (stopIfUnneeded()) {
             return;
         }
         PeerConnection outbound = new PeerConnection(to, withoutTls ? null : shared.certificates());
@@ -268,7 +268,7 @@ public final class PeerLink {
     }
 
     private void unreachable(HostPort to, String reason) {
-        if (isOver()) {
+        if (stopIfUnneeded()) {
             return;
         }
         use.notConnected(true);
@@ -324,7 +324,7 @@ public final class PeerLink {
     }
 
     private void scheduleReconnect(long pauseNanos) {
-        if (!isOver()) {
+        if (!stopIfUnneeded()) {
             reconnectTask = loop.schedule(this::resolveAndConnect, pauseNanos, TimeUnit.NANOSECONDS);
         }
     }

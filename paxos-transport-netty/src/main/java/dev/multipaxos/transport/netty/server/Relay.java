@@ -143,16 +143,16 @@ final class Relay {
                 throw new FrameException("sent a malformed hello: " + e.getMessage());
             }
             // An anonymous, unrestricted client needs no statement, so it also reaches members of earlier versions.
-            boolean vouches = usesTls || caller.isRestricted();
+            boolean sendsCaller = usesTls || caller.isRestricted();
             if (response instanceof Hello.Refusal refusal) {
                 giveUp(context, refusal.reason());
             } else if (!(response instanceof Hello.Member member) || member.from() != hello.member()) {
                 giveUp(context, "another process responds at that address");
-            } else if (vouches && !member.levels().covers(FeatureLevels.FLOW)) {
+            } else if (sendsCaller && !member.levels().covers(FeatureLevels.FLOW)) {
                 giveUp(context, "its library version cannot serve relayed clients. Upgrade it, or connect directly");
             } else if (!isAbandoned()) {
                 // The member accepts one statement per connection, so the client cannot add its own.
-                if (vouches) {
+                if (sendsCaller) {
                     send(context, Frame.RELAY, caller.encode());
                 }
                 send(toClient, Frame.HELLO, theirs);
@@ -168,8 +168,8 @@ final class Relay {
             isPiped = true;
             RelayPipe pipe =
                     new RelayPipe(toClient.channel(), channel, shared.options().pingInterval());
-            client.handOver(toClient.channel(), pipe.clientEnd());
-            handOver(channel, pipe.memberEnd());
+            client.replaceHandler(toClient.channel(), pipe.clientEnd());
+            replaceHandler(channel, pipe.memberEnd());
         }
 
         private void giveUp(ChannelHandlerContext context, String why) {

@@ -244,10 +244,11 @@ public final class RequestLink implements Link {
             int claimedNode = HandshakeIdentity.node(theirs);
             CertificateNames names = names();
             // A relaying member has checked the certificate of the member whose hello it passes on.
-            String unproved = names == null || claimedNode == 0 || isRelayed ? null : names.problem(claimedNode);
-            if (unproved != null) {
-                fail(unproved);
-                refuse(context, unproved);
+            String certificateError =
+                    names == null || claimedNode == 0 || isRelayed ? null : names.problem(claimedNode);
+            if (certificateError != null) {
+                fail(certificateError);
+                refuse(context, certificateError);
                 return;
             }
             String refusal = refusal(theirs);

@@ -49,8 +49,8 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
     }
 
     /** Returns the state that a restart recovers, with the membership derived from the executed values. */
-    Durable restored(Configuration founders) {
-        Register register = Register.founded(founders);
+    Durable restored(Configuration initialMembers) {
+        Register register = Register.founded(initialMembers);
         for (int i = 0; i < durable.base(); i++) {
             register = register.after(i + 1, executed.get(i));
         }

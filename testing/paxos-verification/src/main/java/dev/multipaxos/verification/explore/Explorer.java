@@ -59,7 +59,7 @@ final class Explorer {
     private final int crashes;
     private final int chosen; // index of slot 1's chosen value; that element is 0 if none is chosen
     private final int votes; // index of slot 1's votes; see Votes
-    private final int letters;
+    private final int messagesStart;
 
     private final int[] state = new int[NUMBERS_MAX];
     private final int[] next = new int[NUMBERS_MAX];
@@ -81,7 +81,7 @@ final class Explorer {
         this.crashes = rounds.end();
         this.chosen = crashes + 1;
         this.votes = chosen + bounds.slots();
-        this.letters = votes + bounds.slots();
+        this.messagesStart = votes + bounds.slots();
         this.history = new Votes(values);
         this.voterSets = new VoterSets(bounds, values, chosen);
         this.promised = new long[bounds.acceptors() + 1];
@@ -95,8 +95,8 @@ final class Explorer {
      * @param progress receives an interim result every few seconds
      */
     Result run(long statesMax, long nanosMax, Consumer<Result> progress) {
-        long begun = System.nanoTime();
-        long lastReport = begun;
+        long startNanos = System.nanoTime();
+        long lastReport = startNanos;
         int first = begin();
         long hash = Visited.hash(state, first);
         visited.add(hash, 0);
@@ -107,12 +107,12 @@ final class Explorer {
         long expanded = 0;
         while (frontier.size() > 0) {
             long now = (expanded & 0x3FF) == 0 ? System.nanoTime() : lastReport;
-            if (visited.size() >= statesMax || now - begun > nanosMax) {
-                return result(false, depth, begun, null, List.of());
+            if (visited.size() >= statesMax || now - startNanos > nanosMax) {
+                return result(false, depth, startNanos, null, List.of());
             }
             if (now - lastReport > PROGRESS_NANOS) {
                 lastReport = now;
-                progress.accept(result(false, depth, begun, null, List.of()));
+                progress.accept(result(false, depth, startNanos, null, List.of()));
             }
             if (expanded == levelEnds) {
                 depth++;
@@ -134,13 +134,14 @@ final class Explorer {
                 });
             } catch (SafetyViolation | InvariantViolation e) {
                 String last = step();
-                return result(false, depth + 1, begun, e.getMessage(), trace(visited.path(parent), last));
+                return result(false, depth + 1, startNanos, e.getMessage(), trace(visited.path(parent), last));
             }
         }
-        return result(true, depth, begun, null, List.of());
+        return result(true, depth, startNanos, null, List.of());
     }
 
-    private Result result(boolean finished, int depth, long begun, @Nullable String violation, List<String> trace) {
+    private Result result(
+            boolean finished, int depth, long startNanos, @Nullable String violation, List<String> trace) {
         return new Result(
                 bounds,
                 finished,
@@ -149,17 +150,17 @@ final class Explorer {
                 depth,
                 steps.localStates(),
                 steps.computed(),
-                System.nanoTime() - begun,
+                System.nanoTime() - startNanos,
                 violation,
                 trace);
     }
 
     private int begin() {
-        Arrays.fill(state, 0, letters, 0);
+        Arrays.fill(state, 0, messagesStart, 0);
         for (int i = 0; i < bounds.acceptors(); i++) {
             state[i] = steps.first(i + 1).id;
         }
-        return letters;
+        return messagesStart;
     }
 
     private void watch(Watcher observer) {
@@ -219,10 +220,10 @@ final class Explorer {
                 return true;
             }
         }
-        for (int at = letters; at < length; at++) {
-            int letter = state[at];
-            int to = messageTable.numberedMessage(letter).to;
-            if (take(to, letter, length, visitor)) {
+        for (int at = messagesStart; at < length; at++) {
+            int messageId = state[at];
+            int to = messageTable.numberedMessage(messageId).to;
+            if (take(to, messageId, length, visitor)) {
                 return true;
             }
         }
@@ -240,7 +241,7 @@ final class Explorer {
         if (local.mayChange && take(node, Steps.CHANGE, length, visitor)) {
             return true;
         }
-        if (bounds.change() != null && local.isLeader && take(node, Steps.ASK, length, visitor)) {
+        if (bounds.change() != null && local.isLeader && take(node, Steps.RESEND_PREPARE, length, visitor)) {
             return true;
         }
         if (local.ballot != 0 && steppingDownMatters() && take(node, Steps.GIVE_UP, length, visitor)) {
@@ -297,11 +298,11 @@ final class Explorer {
         // Request only as many slots as one response covers.
         long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo;
         CatchUpRequest request = new CatchUpRequest(first, last);
-        Outcome asked = steps.outcome(local(from), messageTable.numberedMessage(node, from, request).id);
+        Outcome served = steps.outcome(local(from), messageTable.numberedMessage(node, from, request).id);
         check(
-                asked.after() == local(from) && asked.count() == 1,
+                served.after() == local(from) && served.count() == 1,
                 () -> "node " + from + " does not respond to " + request);
-        boolean enough = take(node, asked.sent(0), length, visitor);
+        boolean enough = take(node, served.sent(0), length, visitor);
         fetchedFrom = enough ? from : 0;
         return enough;
     }
@@ -314,7 +315,7 @@ final class Explorer {
         if (outcome.changesNothing(before)) {
             return false;
         }
-        System.arraycopy(state, 0, next, 0, letters);
+        System.arraycopy(state, 0, next, 0, messagesStart);
         next[node - 1] = outcome.after().id;
         if (input >= Steps.CRASH) {
             next[crashes]++;
@@ -339,13 +340,13 @@ final class Explorer {
     /** Merges node states that differ only in details that can no longer have any effect. */
     private void forget(int length) {
         boolean campaignsLeft = rounds.isAnyLeft(next);
-        int asked = 0; // a bit for each node
-        for (int at = letters; at < length; at++) {
+        int prepareTargets = 0; // a bit for each node
+        for (int at = messagesStart; at < length; at++) {
             MessageTable.NumberedMessage numberedMessage = messageTable.numberedMessage(next[at]);
-            asked |= numberedMessage.isPrepare ? 1 << numberedMessage.to : 0;
+            prepareTargets |= numberedMessage.isPrepare ? 1 << numberedMessage.to : 0;
         }
         for (int node = 1; node <= bounds.acceptors(); node++) {
-            boolean promises = campaignsLeft || (asked & 1 << node) != 0;
+            boolean promises = campaignsLeft || (prepareTargets & 1 << node) != 0;
             int prospects = (onlyDurableStateCounts() ? CanonicalState.DISK : 0)
                     | (campaignsLeft ? CanonicalState.CAMPAIGNS : 0)
                     | (promises ? CanonicalState.PROMISES : 0);
@@ -368,17 +369,18 @@ final class Explorer {
      * sent messages, except for any that can no longer matter.
      */
     private int putMessages(int node, int input, Outcome outcome, int length) {
-        int reached = letters;
-        for (int at = letters; at < length; at++) {
-            int letter = state[at];
-            boolean isSettled = messageTable.numberedMessage(letter).to != node
-                    && messageTable.numberedMessage(letter).from != node
+        int reached = messagesStart;
+        for (int at = messagesStart; at < length; at++) {
+            int messageId = state[at];
+            boolean isSettled = messageTable.numberedMessage(messageId).to != node
+                    && messageTable.numberedMessage(messageId).from != node
                     && next[crashes] == state[crashes];
-            boolean isTaken = letter == input && messageTable.numberedMessage(letter).isAnswer && bounds.reduced();
+            boolean isTaken =
+                    messageId == input && messageTable.numberedMessage(messageId).isResponse && bounds.reduced();
             if (isSettled) {
-                reached = put(letter, reached);
+                reached = put(messageId, reached);
             } else if (!isTaken) {
-                reached = putRest(letter, reached);
+                reached = putRest(messageId, reached);
             }
         }
         for (int i = 0; i < outcome.count(); i++) {
@@ -396,21 +398,21 @@ final class Explorer {
         Local receiver = steps.local(next[numberedMessage.to - 1]);
         Local sender = steps.local(next[numberedMessage.from - 1]);
         boolean isSpent = messageTable.isDead(numberedMessage, sender, receiver, onlyDurableStateCounts())
-                || (numberedMessage.isAnswer && steps.isRedundant(receiver, id));
+                || (numberedMessage.isResponse && steps.isRedundant(receiver, id));
         return isSpent ? reached : put(messageTable.rest(numberedMessage, receiver, onlyDurableStateCounts()), reached);
     }
 
     /** Inserts a message at its sorted position, unless it is already present. */
-    private int put(int letter, int reached) {
+    private int put(int messageId, int reached) {
         int at = reached;
-        while (at > letters && next[at - 1] > letter) {
+        while (at > messagesStart && next[at - 1] > messageId) {
             at--;
         }
-        if (at > letters && next[at - 1] == letter) {
+        if (at > messagesStart && next[at - 1] == messageId) {
             return reached;
         }
         System.arraycopy(next, at, next, at + 1, reached - at);
-        next[at] = letter;
+        next[at] = messageId;
         return reached + 1;
     }
 
@@ -467,7 +469,7 @@ final class Explorer {
         if (!(messageTable.numberedMessage(id).message instanceof Accept accept)) {
             return;
         }
-        for (int at = letters; at < reached; at++) {
+        for (int at = messagesStart; at < reached; at++) {
             check(
                     !(messageTable.numberedMessage(next[at]).message instanceof Accept other)
                             || other.slot() != accept.slot()

@@ -28,7 +28,7 @@ final class MessageTable {
         final int slot; // the slot of an Accept; otherwise 0
         final long chosenUpTo; // the sender's chosen prefix; 0 if the message has none
         final boolean isPrepare;
-        final boolean isAnswer; // a promise or vote, which has an effect only once
+        final boolean isResponse; // a promise or vote, which has an effect only once
         // For an Accept: the id of the heartbeat that reports the same chosen prefix (commit index).
         int watermark;
 
@@ -38,7 +38,7 @@ final class MessageTable {
             this.to = to;
             this.message = message;
             this.isPrepare = message instanceof Prepare;
-            this.isAnswer = message instanceof Promise || message instanceof Accepted;
+            this.isResponse = message instanceof Promise || message instanceof Accepted;
             if (message instanceof Prepare prepare) {
                 ballot = Local.number(prepare.ballot());
                 slot = 0;
@@ -75,7 +75,7 @@ final class MessageTable {
     private record Address(int from, int to, Message message) {}
 
     private final Bounds bounds;
-    private final Map<Address, NumberedMessage> letters = new HashMap<>();
+    private final Map<Address, NumberedMessage> byAddress = new HashMap<>();
     private final List<NumberedMessage> byId = new ArrayList<>();
 
     MessageTable(Bounds bounds) {
@@ -93,12 +93,12 @@ final class MessageTable {
     /** Returns the interned instance for a message. */
     NumberedMessage numberedMessage(int from, int to, Message message) {
         Address address = new Address(from, to, message);
-        NumberedMessage known = letters.get(address);
+        NumberedMessage known = byAddress.get(address);
         if (known != null) {
             return known;
         }
         NumberedMessage numberedMessage = new NumberedMessage(byId.size(), from, to, message);
-        letters.put(address, numberedMessage);
+        byAddress.put(address, numberedMessage);
         byId.add(numberedMessage);
         if (message instanceof Accept accept) {
             numberedMessage.watermark =
@@ -150,7 +150,7 @@ final class MessageTable {
      * @param fragile whether the receiver may still crash, so that only its durable state counts
      */
     boolean isDead(NumberedMessage numberedMessage, Local sender, Local receiver, boolean fragile) {
-        if (numberedMessage.isAnswer) { // an abandoned ballot is never resumed
+        if (numberedMessage.isResponse) { // an abandoned ballot is never resumed
             return receiver.ballot != numberedMessage.ballot;
         }
         long promised = fragile ? receiver.promisedOnDisk : receiver.promised;
@@ -162,7 +162,7 @@ final class MessageTable {
                     && (sender.ballot != numberedMessage.ballot || sender.hasProposedAll);
         }
         boolean knowsPrefix = numberedMessage.chosenUpTo <= (fragile ? receiver.chosenUpToOnDisk : receiver.chosenUpTo);
-        return knowsPrefix && (numberedMessage.slot == 0 || isAnswered(numberedMessage, receiver, fragile));
+        return knowsPrefix && (numberedMessage.slot == 0 || hasVoted(numberedMessage, receiver, fragile));
     }
 
     /**
@@ -173,7 +173,7 @@ final class MessageTable {
     int rest(NumberedMessage numberedMessage, Local receiver, boolean fragile) {
         return numberedMessage.slot > 0
                         && numberedMessage.chosenUpTo > 0
-                        && isAnswered(numberedMessage, receiver, fragile)
+                        && hasVoted(numberedMessage, receiver, fragile)
                 ? numberedMessage.watermark
                 : numberedMessage.id;
     }
@@ -186,7 +186,7 @@ final class MessageTable {
      * receiver, this method therefore also requires that all explored slots are recorded as chosen on the receiver's
      * disk.
      */
-    private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
+    private boolean hasVoted(NumberedMessage accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)
                 && (!fragile || receiver.recordedUpTo >= bounds.slots());
     }

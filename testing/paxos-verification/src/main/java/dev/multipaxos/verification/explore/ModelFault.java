@@ -18,7 +18,7 @@ interface ModelFault {
     }
 
     /** Returns whether records are reported as durable as soon as they are appended, regardless of the disk. */
-    default boolean answersBeforeDurable() {
+    default boolean respondsBeforeDurable() {
         return false;
     }
 

@@ -50,12 +50,12 @@ final class Safety {
                     () -> notDurable(node, promise, disk));
         }
         for (Entry vote : disk.entries()) {
-            boolean asked = vote.slot() >= Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1)
+            boolean requested = vote.slot() >= Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1)
                     && vote.slot() <= promise.coveredTo()
                     && !vote.ballot().equals(Ballot.ZERO)
                     && vote.ballot().isBelow(promise.ballot()); // a vote at the same ballot follows the promise
             check(
-                    !asked || promise.entries().stream().anyMatch(reported -> reported.slot() == vote.slot()),
+                    !requested || promise.entries().stream().anyMatch(reported -> reported.slot() == vote.slot()),
                     () -> "a promise reports every vote: node " + node + " sends " + promise + ", but its disk holds "
                             + disk);
         }

@@ -36,7 +36,7 @@ final class Steps {
     static final int SYNC = NON_MESSAGE + 1;
     static final int GIVE_UP = NON_MESSAGE + 2;
     static final int CHANGE = NON_MESSAGE + 3;
-    static final int ASK = NON_MESSAGE + 4;
+    static final int RESEND_PREPARE = NON_MESSAGE + 4;
     /** The input for a campaign is this constant plus the campaign's round. */
     static final int CAMPAIGN = NON_MESSAGE + 5;
     /** The input for a crash is this constant plus the number of unsynced records that survive the crash. */
@@ -175,9 +175,9 @@ final class Steps {
     }
 
     /** Returns whether delivering a response that is in flight would leave the receiver's state unchanged. */
-    boolean isRedundant(Local receiver, int answer) {
+    boolean isRedundant(Local receiver, int response) {
         try {
-            return outcome(receiver, answer).changesNothing(receiver);
+            return outcome(receiver, response).changesNothing(receiver);
         } catch (SafetyViolation | InvariantViolation e) {
             return false; // the violation is reported when the message is delivered
         }
@@ -230,7 +230,7 @@ final class Steps {
             case PROPOSE -> propose(state);
             case SYNC -> sync(state);
             case CHANGE -> change(state);
-            case ASK -> ask(state);
+            case RESEND_PREPARE -> resendPrepare(state);
             default -> stepDown(state);
         };
     }
@@ -240,7 +240,7 @@ final class Steps {
     }
 
     private Turn turn(NodeState state, Replica replica) {
-        return new Turn(state, replica, !bounds.slowDisk(), modelFault.answersBeforeDurable());
+        return new Turn(state, replica, !bounds.slowDisk(), modelFault.respondsBeforeDurable());
     }
 
     private Replica replica(NodeState state) {
@@ -280,9 +280,9 @@ final class Steps {
         for (int i = 0; i < TICKS_MAX; i++) {
             turn.take(new Input.Tick());
             for (Sent sent : List.copyOf(turn.sent())) {
-                if (sent.message() instanceof Message.PreVote question && !isCampaigning(turn, old)) {
+                if (sent.message() instanceof Message.PreVote preVote && !isCampaigning(turn, old)) {
                     turn.take(new Input.Received(
-                            sent.to(), new Message.PreVoteReply(question.ballot(), true, Ballot.ZERO, 0)));
+                            sent.to(), new Message.PreVoteReply(preVote.ballot(), true, Ballot.ZERO, 0)));
                 }
             }
             if (isCampaigning(turn, old)) {
@@ -341,7 +341,7 @@ final class Steps {
      * Resends {@code Prepare} to the members that have not responded, as a leader does with its next heartbeat. The
      * clock tick that produces these messages runs on a copy of the node, so no time passes in the node's own state.
      */
-    private Turn ask(NodeState state) {
+    private Turn resendPrepare(NodeState state) {
         Turn later = turn(state);
         later.take(new Input.Tick());
         Turn turn = turn(state);
@@ -359,8 +359,8 @@ final class Steps {
 
     private Turn restart(NodeState state, int kept) {
         Disk disk = modelFault.starts(state.disk().crash(kept));
-        Configuration founders = configurationOf(state.node());
-        Replica replica = new Replica(state.node(), founders, parameters, disk.restored(founders));
+        Configuration initialMembers = configurationOf(state.node());
+        Replica replica = new Replica(state.node(), initialMembers, parameters, disk.restored(initialMembers));
         check(
                 replica.ballot().equals(Ballot.ZERO),
                 () -> "node " + state.node() + " resumes its old ballot after a restart");
@@ -465,7 +465,7 @@ final class Steps {
             case PROPOSE -> "a client proposes";
             case SYNC -> "completes a sync";
             case CHANGE -> "proposes a membership change";
-            case ASK -> "resends Prepare to the members that have not responded";
+            case RESEND_PREPARE -> "resends Prepare to the members that have not responded";
             default -> "steps down";
         };
     }

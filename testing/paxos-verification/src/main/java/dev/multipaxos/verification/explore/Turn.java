@@ -25,7 +25,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 
     private final NodeState before;
     private final boolean durableAtOnce;
-    private final boolean answersBeforeDurable;
+    private final boolean respondsBeforeDurable;
     private final Driver driver;
     private final List<Sent> sent = new ArrayList<>();
     private final List<Record.Accepted> votes = new ArrayList<>();
@@ -36,10 +36,10 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private long appended;
     private long synced; // the number of those records that are on disk
 
-    Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean answersBeforeDurable) {
+    Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean respondsBeforeDurable) {
         this.before = before;
         this.durableAtOnce = durableAtOnce;
-        this.answersBeforeDurable = answersBeforeDurable;
+        this.respondsBeforeDurable = respondsBeforeDurable;
         this.disk = before.disk();
         this.executed = replica.chosenUpTo();
         this.driver = new Driver(replica, this, this, this);
@@ -110,7 +110,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
         if (durableAtOnce) {
             reached(appended);
         }
-        if (durableAtOnce || answersBeforeDurable) {
+        if (durableAtOnce || respondsBeforeDurable) {
             driver.durable(appended);
         }
     }

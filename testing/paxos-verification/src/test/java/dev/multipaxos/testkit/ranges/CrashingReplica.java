@@ -7,8 +7,8 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.machine.DiskRanges;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,7 +24,7 @@ import java.util.SplittableRandom;
  * to the store, flushes the store, or crashes. Like a host, it keeps a journal of commands, trims that journal, and
  * replays it after a crash. To its caller it must look exactly like a replica that keeps its state in the heap.
  */
-final class CrashingReplica implements StateMachine<Request, Answer> {
+final class CrashingReplica implements StateMachine<Request, Response> {
 
     private static final Bytes SESSION = Bytes.utf8("session");
 
@@ -35,7 +35,7 @@ final class CrashingReplica implements StateMachine<Request, Answer> {
     private final SplittableRandom random;
     private final DiskRanges ranges;
     private final List<Logged> journal = new ArrayList<>();
-    private ManagedStateMachine<Request, Answer> machine;
+    private ManagedStateMachine<Request, Response> machine;
     private long slot;
 
     CrashingReplica(String name, SplittableRandom random) {
@@ -73,10 +73,10 @@ final class CrashingReplica implements StateMachine<Request, Answer> {
     }
 
     @Override
-    public Answer apply(Context at, Request command) {
+    public Response apply(Context at, Request command) {
         Logged logged = new Logged(++slot, at.logTime(), command);
         journal.add(logged);
-        Answer answer = execute(logged);
+        Response answer = execute(logged);
         journal.removeIf(old -> old.slot() <= machine.durableSlot());
         switch (random.nextInt(24)) {
             case 0 -> restart();
@@ -87,8 +87,8 @@ final class CrashingReplica implements StateMachine<Request, Answer> {
         return answer;
     }
 
-    private Answer execute(Logged logged) {
-        Answer answer = machine.apply(logged, logged.command());
+    private Response execute(Logged logged) {
+        Response answer = machine.apply(logged, logged.command());
         if (random.nextInt(16) == 0) {
             ranges.tick();
         }
@@ -97,7 +97,7 @@ final class CrashingReplica implements StateMachine<Request, Answer> {
     }
 
     @Override
-    public Answer query(Request query) {
+    public Response query(Request query) {
         return machine.query(query);
     }
 

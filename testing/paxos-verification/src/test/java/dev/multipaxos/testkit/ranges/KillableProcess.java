@@ -1,8 +1,8 @@
 package dev.multipaxos.testkit.ranges;
 
 import dev.multipaxos.ranges.client.Groups;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ public final class KillableProcess implements Groups {
     }
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         return call(() -> {
             committing = command.hasCommit() || command.hasDecide() ? command : committing;
             return world.propose(group, command);
@@ -59,7 +59,7 @@ public final class KillableProcess implements Groups {
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Reach reach, Request query) {
         return call(() -> world.read(group, reach, query));
     }
 

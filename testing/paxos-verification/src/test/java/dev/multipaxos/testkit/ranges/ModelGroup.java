@@ -1,8 +1,8 @@
 package dev.multipaxos.testkit.ranges;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,23 +20,24 @@ import java.util.function.Supplier;
  */
 final class ModelGroup {
 
-    private record Entry(long slot, Instant logTime, Request command, Answer answer) implements StateMachine.Context {}
+    private record Entry(long slot, Instant logTime, Request command, Response answer)
+            implements StateMachine.Context {}
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
 
-    private final Supplier<StateMachine<Request, Answer>> factory;
+    private final Supplier<StateMachine<Request, Response>> factory;
     private final RangeHistoryChecker rangeHistoryChecker;
     private final SplittableRandom random;
     private final long skewMicros;
     private final List<Entry> log = new ArrayList<>();
-    private StateMachine<Request, Answer> leader;
-    private StateMachine<Request, Answer> follower;
+    private StateMachine<Request, Response> leader;
+    private StateMachine<Request, Response> follower;
     private int followed;
     private long logMicros;
     private long stampedNanos;
 
     ModelGroup(
-            Supplier<StateMachine<Request, Answer>> factory,
+            Supplier<StateMachine<Request, Response>> factory,
             RangeHistoryChecker rangeHistoryChecker,
             SplittableRandom random,
             long skewMicros) {
@@ -56,7 +57,7 @@ final class ModelGroup {
      * Applies a command. As in a real group, log time jumps forward if the clock is ahead of it. If the clock is
      * behind, log time still advances, but more slowly than real time.
      */
-    Answer apply(long nanos, long jumpMicros, Request command) {
+    Response apply(long nanos, long jumpMicros, Request command) {
         logMicros = Math.max(
                 World.EPOCH + skewMicros + jumpMicros + nanos / 1_000, logMicros + (nanos - stampedNanos) * 9 / 10_000);
         stampedNanos = nanos;
@@ -64,13 +65,13 @@ final class ModelGroup {
             leader = restored(leader);
         }
         At at = new At(log.size() + 1, Instant.ofEpochMilli(logMicros / 1_000));
-        Answer answer = leader.apply(at, command);
+        Response answer = leader.apply(at, command);
         log.add(new Entry(at.slot(), at.logTime(), command, answer));
         rangeHistoryChecker.executed(command, answer);
         return answer;
     }
 
-    Answer query(Request query, boolean mayLag) {
+    Response query(Request query, boolean mayLag) {
         if (!mayLag) {
             return leader.query(query);
         }
@@ -83,11 +84,11 @@ final class ModelGroup {
         return follower.query(query);
     }
 
-    private StateMachine<Request, Answer> restored(StateMachine<Request, Answer> machine) {
+    private StateMachine<Request, Response> restored(StateMachine<Request, Response> machine) {
         try {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             machine.snapshot().writeTo(bytes);
-            StateMachine<Request, Answer> fresh = factory.get();
+            StateMachine<Request, Response> fresh = factory.get();
             fresh.restore(new ByteArrayInputStream(bytes.toByteArray()));
             return fresh;
         } catch (IOException e) {

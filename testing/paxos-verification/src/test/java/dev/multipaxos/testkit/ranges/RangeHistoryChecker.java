@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.ranges;
 
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.testkit.history.Anomaly;
 import dev.multipaxos.testkit.history.Transaction;
@@ -25,7 +25,7 @@ public final class RangeHistoryChecker {
     private final World world;
     private final boolean isBounded;
     private final List<Operation> operations = new ArrayList<>();
-    private final Map<Request, Answer> executed = new HashMap<>();
+    private final Map<Request, Response> executed = new HashMap<>();
     private long events;
     private long highestReported;
     private @Nullable AssertionError violation;
@@ -47,12 +47,12 @@ public final class RangeHistoryChecker {
      * Records that a member of a range executed a command. No two transactions send equal commands, so two equal
      * records are two executions of one command. Both must have the same result.
      */
-    public void executed(Request command, Answer answer) {
+    public void executed(Request command, Response answer) {
         for (int i = 0; i < answer.getBatchCount(); i++) {
             executed(command.getBatch().getRequests(i), answer.getBatch(i));
         }
         if (command.hasCommit() || command.hasPrepare() || command.hasDecide()) {
-            Answer first = executed.putIfAbsent(command, answer);
+            Response first = executed.putIfAbsent(command, answer);
             if (first != null && !first.equals(answer)) {
                 fail("replicas diverge: " + command + " returned " + first + " and " + answer, null);
             }
@@ -150,7 +150,7 @@ public final class RangeHistoryChecker {
      * the transaction commits). If the client does not know the outcome, the coordinator's result becomes the outcome.
      */
     private void settle(Operation operation) {
-        Answer answer = operation.committing == null ? null : executed.get(operation.committing);
+        Response answer = operation.committing == null ? null : executed.get(operation.committing);
         boolean isCommitted = answer != null && answer.getStatus() == Status.OK;
         if (operation.status == Transaction.Status.UNKNOWN) {
             operation.status = isCommitted ? Transaction.Status.COMMITTED : Transaction.Status.ABORTED;

@@ -9,11 +9,11 @@ import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Request.KindCase;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
@@ -203,7 +203,7 @@ final class RangeModel implements World {
         }
     }
 
-    private Answer apply(int group, Request.Builder command) {
+    private Response apply(int group, Request.Builder command) {
         return requireNonNull(groups.get(group)).apply(nowNanos, 0, command.build());
     }
 
@@ -220,7 +220,7 @@ final class RangeModel implements World {
                         skew));
     }
 
-    private StateMachine<Request, Answer> newReplica(String name) {
+    private StateMachine<Request, Response> newReplica(String name) {
         return hasStores && random.nextBoolean()
                 ? new CrashingReplica(name, random)
                 : new RangeMachine(name, Optional::empty);
@@ -279,25 +279,25 @@ final class RangeModel implements World {
     // ---- messages
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         return network.propose(group, command);
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Groups.Reach reach, Request query) {
         return network.read(group, reach, query);
     }
 
     private final class Network implements Groups {
 
         @Override
-        public CompletableFuture<Answer> propose(int group, Request command) {
+        public CompletableFuture<Response> propose(int group, Request command) {
             return exchange(
                     true, command.getKindCase() == slow, () -> group(group).apply(nowNanos, jump(group), command));
         }
 
         @Override
-        public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+        public CompletableFuture<Response> read(int group, Groups.Reach reach, Request query) {
             boolean mayLag = !isCalm
                     && (reach == Groups.Reach.NEAREST || (reach == Groups.Reach.LEADER && random.nextInt(8) == 0));
             return exchange(

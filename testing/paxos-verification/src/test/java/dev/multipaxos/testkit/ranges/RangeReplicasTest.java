@@ -13,13 +13,13 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -62,8 +62,8 @@ class RangeReplicasTest {
 
     /** A state machine with its codecs, possibly loaded by another class loader. */
     private record Replica<C, R>(StateMachine<C, R> machine, Codec<C> requests, Codec<R> answers) {
-        Answer apply(At at, Request command) {
-            return Messages.ANSWERS.decode(
+        Response apply(At at, Request command) {
+            return Messages.RESPONSES.decode(
                     answers.encode(machine.apply(at, requests.decode(Messages.REQUESTS.encode(command)))));
         }
     }
@@ -75,7 +75,7 @@ class RangeReplicasTest {
             Log log = new Log(
                     seed,
                     seed % 4 == 0 ? 0 : Messages.FORMAT_2,
-                    new Replica<>(stored, Messages.REQUESTS, Messages.ANSWERS));
+                    new Replica<>(stored, Messages.REQUESTS, Messages.RESPONSES));
             log.run();
             log.deleteAll();
             stored.flush();
@@ -125,7 +125,7 @@ class RangeReplicasTest {
     void an_interrupted_install_keeps_the_previous_state_and_leaves_no_rows() throws IOException {
         for (int seed = 1; seed <= 8; seed++) {
             CrashingReplica stored = new CrashingReplica(NAME, new SplittableRandom(seed));
-            Log log = new Log(seed, 0, new Replica<>(stored, Messages.REQUESTS, Messages.ANSWERS));
+            Log log = new Log(seed, 0, new Replica<>(stored, Messages.REQUESTS, Messages.RESPONSES));
             IntStream.range(0, 50).forEach(count -> log.write());
             byte[] before = bytes(stored.snapshot());
 
@@ -170,7 +170,7 @@ class RangeReplicasTest {
         MemoryRangeStore store = new MemoryRangeStore(new SplittableRandom(1));
         try (DiskRanges ranges = new DiskRanges(store, 1 << 20, name -> Optional::empty)) {
             ranges.attach(7);
-            ManagedStateMachine<Request, Answer> range = ranges.make(NAME, 5);
+            ManagedStateMachine<Request, Response> range = ranges.make(NAME, 5);
             range.open(entry -> {});
             for (String value : List.of("1", "2")) {
                 range.apply(
@@ -253,10 +253,10 @@ class RangeReplicasTest {
             }
         }
 
-        private Answer apply(Request.Builder builder) {
+        private Response apply(Request.Builder builder) {
             at = new At(at.slot() + 1, at.logTime().plusMillis(random.nextInt(random.nextInt(20) == 0 ? 14_000 : 500)));
             Request command = builder.setFormat(format).build();
-            Answer answer = heap.apply(at, command);
+            Response answer = heap.apply(at, command);
             assertThat(other.apply(at, command)).as("seed %d", seed).isEqualTo(answer);
             if (random.nextInt(20) == 0) {
                 // A large replica in a store has a digest only at some slots.
@@ -310,7 +310,7 @@ class RangeReplicasTest {
             apply(Request.newBuilder().setSeal(transfers));
             List<Version> versions = new ArrayList<>();
             Export.Builder export = Export.newBuilder().setTransfer(transfers);
-            Answer piece;
+            Response piece;
             do {
                 piece = heap.query(Request.newBuilder().setExport(export).build());
                 versions.addAll(piece.getVersionsList());

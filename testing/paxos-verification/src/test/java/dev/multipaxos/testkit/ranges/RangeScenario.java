@@ -5,10 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.client.RangeAdmin;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
@@ -49,7 +49,7 @@ public final class RangeScenario {
 
     private final List<RangeTestClient> customers = new ArrayList<>();
     private final List<CompletableFuture<Void>> runs = new ArrayList<>();
-    private final List<CompletableFuture<Answer>> boundaryChanges = new ArrayList<>(); // split and merge requests
+    private final List<CompletableFuture<Response>> boundaryChanges = new ArrayList<>(); // split and merge requests
     private int elements;
 
     /**

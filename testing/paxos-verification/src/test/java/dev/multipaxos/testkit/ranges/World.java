@@ -1,9 +1,9 @@
 package dev.multipaxos.testkit.ranges;
 
 import dev.multipaxos.ranges.client.Groups;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.upkeep.Maintenance;
 import java.time.Duration;
 import java.util.Set;
@@ -27,9 +27,9 @@ public interface World {
 
     void later(long nanos, Runnable action);
 
-    CompletableFuture<Answer> propose(int group, Request command);
+    CompletableFuture<Response> propose(int group, Request command);
 
-    CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query);
+    CompletableFuture<Response> read(int group, Groups.Reach reach, Request query);
 
     /** Advances time until a condition is true. Fails if the timeout expires first. */
     void await(String what, Duration within, BooleanSupplier isTrue);

@@ -128,14 +128,14 @@ final class CoreMutants {
                         "VoterSet",
                         "PHASE_1_QUORUM_ONE_SHORT",
                         "a candidate is elected with one promise less than a quorum",
-                        "Long.bitCount(votes & seats) >= quorums.phase1()",
-                        "Long.bitCount(votes & seats) >= Math.max(1, quorums.phase1() - 1)"),
+                        "Long.bitCount(votes & mask) >= quorums.phase1()",
+                        "Long.bitCount(votes & mask) >= Math.max(1, quorums.phase1() - 1)"),
                 core(
                         "VoterSet",
                         "PHASE_2_QUORUM_ONE_SHORT",
                         "a value is chosen with one vote less than a quorum",
-                        "Long.bitCount(votes & seats) >= quorums.phase2()",
-                        "Long.bitCount(votes & seats) >= Math.max(1, quorums.phase2() - 1)"),
+                        "Long.bitCount(votes & mask) >= quorums.phase2()",
+                        "Long.bitCount(votes & mask) >= Math.max(1, quorums.phase2() - 1)"),
                 core(
                         "Proposer",
                         "REPEATED_VOTE_COUNTS_TWICE",
@@ -178,8 +178,8 @@ final class CoreMutants {
                         "INCOMPLETE_PROMISE_COUNTS",
                         "a promise that is split into several messages counts towards the quorum before all of them"
                                 + " have arrived",
-                        "if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {",
-                        "if (!covered[seat].isEmpty()) {"),
+                        "if (reportedSlots[index].containsAll(firstOpen(index), Long.MAX_VALUE)) {",
+                        "if (!covered[index].isEmpty()) {"),
                 core(
                         "Recovery",
                         "FRESH_VALUE_OVER_A_VOTE",
@@ -266,14 +266,14 @@ final class CoreMutants {
                         "ReadBarrier",
                         "READ_WITHOUT_A_QUORUM",
                         "a leader serves a read without confirming its leadership with a quorum",
-                        "confirmed.atLeast(asking.getFirst().number())",
+                        "confirmed.atLeast(pending.getFirst().number())",
                         "confirmed.atLeast(0)"),
                 core(
                         "ReadBarrier",
                         "READ_JOINS_A_ROUND",
                         "a read is confirmed by a heartbeat round that began before the read arrived",
                         "waiting.add(token);",
-                        "(asking.isEmpty() ? waiting : asking.getLast().reads()).add(token);"),
+                        "(pending.isEmpty() ? waiting : pending.getLast().reads()).add(token);"),
                 core(
                         "Replica",
                         "READ_BEFORE_RECOVERED",
@@ -307,7 +307,7 @@ final class CoreMutants {
                         "Replica",
                         "NO_ANSWER_TO_PRE_VOTES",
                         "members do not respond to pre-vote requests",
-                        "effects.send(from, election.answer(message, acceptor.promised(), learner.chosenUpTo(), lease.bars(from)));",
+                        "effects.send(from, election.respond(message, acceptor.promised(), learner.chosenUpTo(), lease.bars(from)));",
                         ""),
                 core(
                         "Campaign",
@@ -367,7 +367,7 @@ final class CoreMutants {
                         "a leader confirms its leadership for a read with acknowledgements of an earlier heartbeat"
                                 + " round",
                         "confirm(from, message.readRound(), effects);",
-                        "confirm(from, begun, effects);"),
+                        "confirm(from, lastRound, effects);"),
                 core(
                                 "Acceptor",
                                 "CHOSEN_VALUE_OVERWRITTEN",

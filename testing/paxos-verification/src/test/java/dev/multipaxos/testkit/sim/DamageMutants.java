@@ -172,8 +172,8 @@ final class DamageMutants {
                                 "FOUNDING_GATE_OPEN_AT_ONCE",
                                 "a node with a new data directory votes before the other initial members have"
                                         + " recorded its storage id",
-                                "this.over = confirmed || needed == 0;",
-                                "this.over = true;")
+                                "this.done = confirmed || needed == 0;",
+                                "this.done = true;")
                         .foundBy(
                                 "runtime.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"),
                 runtime(

@@ -15,12 +15,12 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.config.JoinConfig;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.SteppedNode;
@@ -188,7 +188,7 @@ class DiscoveredProcess<C, R> {
     }
 
     private void step(SteppedNode<C, R> stepped) throws IOException {
-        while (stepped.hasMail() || stepped.nextTickNanos() <= network.nanoTime()) {
+        while (stepped.hasEvents() || stepped.nextTickNanos() <= network.nanoTime()) {
             stepped.turn();
             while (stepped.hasRecords()) {
                 stepped.write();
@@ -210,7 +210,7 @@ class DiscoveredProcess<C, R> {
     }
 
     private void step(HostRuntime stepped) throws IOException {
-        while (stepped.hasMail() || stepped.nextTickNanos() <= network.nanoTime()) {
+        while (stepped.hasEvents() || stepped.nextTickNanos() <= network.nanoTime()) {
             Throwable failure = stepped.turn();
             if (failure != null) {
                 throw new AssertionError(this + " stops", failure);

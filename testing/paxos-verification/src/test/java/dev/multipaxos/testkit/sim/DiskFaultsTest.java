@@ -116,7 +116,7 @@ class DiskFaultsTest {
         int at = 0;
         for (int bytes : batches) {
             write(file, at, bytes, 7);
-            file.force(false);
+            file.sync(false);
             at += bytes;
         }
         disk.syncDirectory();
@@ -157,9 +157,9 @@ class DiskFaultsTest {
         DiskFile journal = written(JOURNAL, 1000);
         disk.loseNextWrite(random, false);
         write(journal, 1000, 1000, 8);
-        journal.force(false);
+        journal.sync(false);
         write(journal, 2000, 1000, 9);
-        journal.force(false);
+        journal.sync(false);
         assertThat(contents(journal)[1500]).isEqualTo((byte) 8);
         disk.losePower(random);
         assertThat(contents(journal)).hasSize(3000);
@@ -174,9 +174,9 @@ class DiskFaultsTest {
         DiskFile other = written("MANIFEST", 1024);
         disk.loseNextWrite(random, true);
         write(journal, 1024, 512, 8);
-        journal.force(false);
+        journal.sync(false);
         write(journal, 1536, 512, 9);
-        journal.force(false);
+        journal.sync(false);
         int before = count(contents(other), 8) + count(contents(journal), 8);
         disk.losePower(random);
         assertThat(before).isEqualTo(512);
@@ -210,12 +210,12 @@ class DiskFaultsTest {
         DiskFile file = written(JOURNAL, 8192);
         write(file, 0, 8192, 8);
         disk.failIn(0);
-        assertThatThrownBy(() -> file.force(false)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> file.sync(false)).isInstanceOf(IOException.class);
         disk.release();
-        file.force(false);
+        file.sync(false);
         assertThat(contents(file)[0]).isEqualTo((byte) 8);
         write(file, 5000, 1, 9);
-        file.force(false);
+        file.sync(false);
         disk.losePower(random);
         assertThat(contents(file)[0]).as("a page that was not written again").isEqualTo((byte) 7);
         assertThat(contents(file)[4999]).as("a page that was written again").isEqualTo((byte) 8);
@@ -248,16 +248,16 @@ class DiskFaultsTest {
         try (DiskFile file = disk.open(JOURNAL, true)) {
             disk.loseNextWrite(random, false);
             file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {1, 2, 3})}, 0);
-            file.force(false);
+            file.sync(false);
             disk.losePower(random);
         }
         try (DiskFile file = disk.open(JOURNAL, true)) {
             assertThat(byteAt(file, 0)).isEqualTo((byte) 1);
             disk.loseNextWrite(random, false);
             file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {4, 5, 6})}, 3);
-            file.force(false);
+            file.sync(false);
             file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {7, 8, 9})}, 6);
-            file.force(false);
+            file.sync(false);
             disk.losePower(random);
         }
         try (DiskFile file = disk.open(JOURNAL, true)) {

@@ -30,14 +30,14 @@ final class FlowMutants {
                                 "peer/LinkState",
                                 "SILENT_LOSS_IS_PERMANENT",
                                 "a value is sent again only if its connection was replaced",
-                                "return (!isLong || longFrames.isAnsweredSince(dueNanos)) && shortOnesSettled;",
+                                "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return false;")
                         .foundBy(FAULTS + "commands_succeed_although_frames_are_lost_silently"),
                 Mutant.runtime(
                                 "peer/LinkState",
                                 "DELAY_COUNTS_AS_LOSS",
                                 "a value is sent again while its first copy is still in transit",
-                                "return (!isLong || longFrames.isAnsweredSince(dueNanos)) && shortOnesSettled;",
+                                "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return nowNanos - dueNanos >= 0;")
                         .foundBy(LINKS + "a_follower_receives_each_command_about_once"),
                 Mutant.core(
@@ -193,7 +193,7 @@ final class FlowMutants {
                                 "server/AcceptedConnection",
                                 "RELAYED_CLIENT_VOUCHES",
                                 "a relayed client can replace its identity on the relay's connection",
-                                "if (!mayVouch) {",
+                                "if (!acceptsRelayedCaller) {",
                                 "if (sender != null) {")
                         .foundBy(RELAYS + "a_relayed_client_cannot_vouch_on_the_connection_of_its_relay"),
                 Mutant.netty(
@@ -207,7 +207,7 @@ final class FlowMutants {
                                 "server/Relay",
                                 "OLD_MEMBER_GETS_VOUCHER",
                                 "a member of an earlier version receives a relay frame",
-                                "vouches && !member.levels().covers(FeatureLevels.FLOW)",
+                                "sendsCaller && !member.levels().covers(FeatureLevels.FLOW)",
                                 "false")
                         .foundBy(RELAYS + "a_member_of_an_earlier_version_serves_only_clients_that_need_no_voucher"));
     }

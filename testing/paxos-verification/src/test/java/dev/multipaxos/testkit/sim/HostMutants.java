@@ -206,8 +206,8 @@ final class HostMutants {
                                 "LATE_HOST_GETS_NO_TIME",
                                 "the timeout after which a host counts as unreachable does not grow when heartbeats"
                                         + " are often late",
-                                "patienceTicks + timeoutGrowth / REMEMBERED",
-                                "patienceTicks")
+                                "timeoutTicks + timeoutGrowth / REMEMBERED",
+                                "timeoutTicks")
                         .foundBy(REST + "a_host_with_frequent_outages_gets_a_longer_timeout"),
                 Mutant.runtime(
                                 "host/TickScheduler",
@@ -361,11 +361,11 @@ final class HostMutants {
                                 "host/journal/GroupSnapshots",
                                 "REPEATED_SNAPSHOT_LOST",
                                 "a second snapshot file for the same slot is discarded before it is committed",
-                                "prove(reader);",
-                                "prove(reader); reader.close();")
+                                "verify(reader);",
+                                "verify(reader); reader.close();")
                         .foundBy(SWEEP + "a_large_snapshot_can_be_taken_twice_at_the_same_slot"),
                 Mutant.runtime(
-                                "host/journal/LogCopy",
+                                "host/journal/LogRelocation",
                                 "COPY_LACKS_A_SLOT",
                                 "when journal compaction copies a group's log, it omits the last slot",
                                 "readTo, true)",

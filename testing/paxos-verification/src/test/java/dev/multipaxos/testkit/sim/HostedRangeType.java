@@ -9,8 +9,8 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFactory;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.testkit.ranges.MemoryRangeStore;
@@ -39,7 +39,7 @@ final class HostedRangeType {
     private final SplittableRandom random;
     private final Map<Long, MemoryRangeStore> stores = new HashMap<>(); // A new data directory gets a new store.
     private @Nullable DiskRanges onDisk;
-    private GroupType<?, Request, Answer> type;
+    private GroupType<?, Request, Response> type;
 
     HostedRangeType(RangeHistoryChecker checker, SplittableRandom random) {
         this.checker = checker;
@@ -48,22 +48,22 @@ final class HostedRangeType {
                         GroupNames.RANGE_TYPE,
                         name -> new Watched(new RangeMachine(name, Optional::empty)),
                         Messages.REQUESTS,
-                        Messages.ANSWERS)
+                        Messages.RESPONSES)
                 .withFeatureLevel(Messages.FORMAT_2_LEVEL);
     }
 
     /** {@return the type for a start of the host} */
     GroupType<?, ?, ?> start() {
         if (random.nextBoolean()) {
-            type = GroupType.stored(GroupNames.RANGE_TYPE, new Stores(), Messages.REQUESTS, Messages.ANSWERS)
+            type = GroupType.stored(GroupNames.RANGE_TYPE, new Stores(), Messages.REQUESTS, Messages.RESPONSES)
                     .withFeatureLevel(Messages.FORMAT_2_LEVEL);
         }
         return type;
     }
 
     @SuppressWarnings("unchecked") // Callers use only the methods of StateMachine.
-    GroupType<StateMachine<Request, Answer>, Request, Answer> current() {
-        return (GroupType<StateMachine<Request, Answer>, Request, Answer>) type;
+    GroupType<StateMachine<Request, Response>, Request, Response> current() {
+        return (GroupType<StateMachine<Request, Response>, Request, Response>) type;
     }
 
     void tick() {
@@ -93,22 +93,22 @@ final class HostedRangeType {
         }
     }
 
-    private class Watched implements StateMachine<Request, Answer> {
-        private final StateMachine<Request, Answer> range;
+    private class Watched implements StateMachine<Request, Response> {
+        private final StateMachine<Request, Response> range;
 
-        Watched(StateMachine<Request, Answer> range) {
+        Watched(StateMachine<Request, Response> range) {
             this.range = range;
         }
 
         @Override
-        public Answer apply(Context at, Request command) {
-            Answer answer = range.apply(at, command);
+        public Response apply(Context at, Request command) {
+            Response answer = range.apply(at, command);
             checker.executed(command, answer);
             return answer;
         }
 
         @Override
-        public Answer query(Request query) {
+        public Response query(Request query) {
             return range.query(query);
         }
 
@@ -128,10 +128,10 @@ final class HostedRangeType {
         }
     }
 
-    private final class WatchedOnDisk extends Watched implements ManagedStateMachine<Request, Answer> {
-        private final ManagedStateMachine<Request, Answer> stored;
+    private final class WatchedOnDisk extends Watched implements ManagedStateMachine<Request, Response> {
+        private final ManagedStateMachine<Request, Response> stored;
 
-        WatchedOnDisk(ManagedStateMachine<Request, Answer> stored) {
+        WatchedOnDisk(ManagedStateMachine<Request, Response> stored) {
             super(stored);
             this.stored = stored;
         }

@@ -11,8 +11,8 @@ import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
-import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.upkeep.Policy;
@@ -60,7 +60,7 @@ final class HostedRanges implements World {
     private final SplittableRandom random;
     private final long boundMicros;
     private final RangeHistoryChecker rangeHistoryChecker;
-    private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
+    private final GroupType<StateMachine<Request, Response>, Request, Response> directoryType;
     private final Map<Integer, HostedRangeType> rangeTypes = new TreeMap<>();
     private final SimulationConfig config;
     private final Set<HostRuntime> kept = new HashSet<>(); // The host runtimes that already run range maintenance.
@@ -75,7 +75,7 @@ final class HostedRanges implements World {
                 GroupNames.DIRECTORY_TYPE,
                 name -> new DirectoryMachine(clock(boundMicros, 0), this::allReadFormat2),
                 Messages.REQUESTS,
-                Messages.ANSWERS);
+                Messages.RESPONSES);
         world.otherTypes = host -> List.of(
                 directoryType,
                 rangeTypes
@@ -210,7 +210,7 @@ final class HostedRanges implements World {
     // ---- calls
 
     @Override
-    public CompletableFuture<Answer> propose(int group, Request command) {
+    public CompletableFuture<Response> propose(int group, Request command) {
         return call(
                 group,
                 false,
@@ -219,7 +219,7 @@ final class HostedRanges implements World {
     }
 
     @Override
-    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+    public CompletableFuture<Response> read(int group, Groups.Reach reach, Request query) {
         Freshness freshness =
                 Freshness.of(reach == Groups.Reach.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.LOCAL);
         return call(
@@ -233,17 +233,17 @@ final class HostedRanges implements World {
      * Sends a call to a host. A {@code NotHere} failure is passed on unchanged only if it means that the group does not
      * exist. If the failure lists other hosts for the group, it is converted to an {@code Unavailable} failure.
      */
-    private CompletableFuture<Answer> call(
+    private CompletableFuture<Response> call(
             int group,
             boolean wantsLeader,
             PaxosException silence,
             BiFunction<
-                            HostedGroup.Open<StateMachine<Request, Answer>, Request, Answer>,
+                            HostedGroup.Open<StateMachine<Request, Response>, Request, Response>,
                             Duration,
-                            CompletableFuture<Answer>>
+                            CompletableFuture<Response>>
                     call) {
         String name = GroupNames.of(group);
-        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        CompletableFuture<Response> answer = new CompletableFuture<>();
         later(DEADLINE.plusSeconds(1).toNanos(), () -> answer.completeExceptionally(silence));
         later(random.nextLong(1_000_000), () -> {
             List<SteppedHost> own = world.up().stream()
@@ -263,7 +263,7 @@ final class HostedRanges implements World {
         return answer;
     }
 
-    private static void end(CompletableFuture<Answer> call, Answer result, @Nullable Throwable failure) {
+    private static void end(CompletableFuture<Response> call, Response result, @Nullable Throwable failure) {
         if (failure == null) {
             call.complete(result);
         } else if (Futures.cause(failure) instanceof PaxosException.NotHere refusal
@@ -274,7 +274,7 @@ final class HostedRanges implements World {
         }
     }
 
-    private GroupType<StateMachine<Request, Answer>, Request, Answer> type(SteppedHost host, int group) {
+    private GroupType<StateMachine<Request, Response>, Request, Response> type(SteppedHost host, int group) {
         return group == GroupNames.DIRECTORY
                 ? directoryType
                 : requireNonNull(rangeTypes.get(host.id)).current();

@@ -48,8 +48,8 @@ final class LeakMutants {
                         "calls/Call",
                         "ANSWERED_CALL_KEEPS_A_BYTE",
                         "a successful call leaks one byte of the request budget",
-                        "completeFuture(T answer) {\n" + "        requestBudget.leave(1, bytes);",
-                        "completeFuture(T answer) {\n" + "        requestBudget.leave(1, bytes - 1);"),
+                        "completeFuture(T result) {\n" + "        requestBudget.leave(1, bytes);",
+                        "completeFuture(T result) {\n" + "        requestBudget.leave(1, bytes - 1);"),
                 runtime(
                         "calls/Call",
                         "FAILED_CALL_KEEPS_ITS_ROOM",
@@ -63,12 +63,12 @@ final class LeakMutants {
                         """
                         inFlight.remove(token);
                                 if (readIndexRound != null) {
-                                    answered(readIndexRound\
+                                    completeRound(readIndexRound\
                         """,
                         """
                         inFlight.get(token);
                                 if (readIndexRound != null) {
-                                    answered(readIndexRound\
+                                    completeRound(readIndexRound\
                         """),
                 runtime(
                         "calls/PendingReads",

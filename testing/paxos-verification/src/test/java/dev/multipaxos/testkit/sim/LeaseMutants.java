@@ -20,8 +20,8 @@ final class LeaseMutants {
                         "LEASE_COUNTED_FROM_RECEIPT",
                         "a leader measures its lease from the arrival of the grant instead of from the time of its"
                                 + " request",
-                        "askedAt.raise(members.seatOf(from), askedNanos);",
-                        "askedAt.raise(members.seatOf(from), now);"),
+                        "requestedAt.raise(members.memberIndexOf(from), requestedNanos);",
+                        "requestedAt.raise(members.memberIndexOf(from), now);"),
                 core(
                                 "Lease",
                                 "LEASE_WITHOUT_DRIFT",
@@ -34,7 +34,7 @@ final class LeaseMutants {
                                 "LEASE_OF_THE_LATEST",
                                 "a leader needs lease grants from several members, but uses the lease until the newest"
                                         + " grant expires, not the oldest",
-                                "oldest = askedAt.of(latest);",
+                                "oldest = requestedAt.of(latest);",
                                 "")
                         .foundBy(
                                 "core.LeaseTest.with_five_members_the_second_most_recent_grant_determines_the_end_of_the_lease"),

@@ -46,7 +46,7 @@ final class MemberMutants {
                                 "NEW_CONFIGURATION_NOT_ASKED",
                                 "a leader does not send prepares to the members of a future configuration",
                                 "long silent = audience() & ~merging.complete();",
-                                "long silent = members.of(learner.chosenUpTo() + 1).seats() & ~merging.complete();")
+                                "long silent = members.of(learner.chosenUpTo() + 1).indexCount() & ~merging.complete();")
                         .foundBy("core.ReconfigurationTest.a_dead_member_is_replaced_while_no_commands_are_proposed"),
                 core(
                                 "Proposer",
@@ -68,7 +68,7 @@ final class MemberMutants {
                                 "VoterSet",
                                 "LEARNER_VOTES",
                                 "the vote of a non-member is counted",
-                                "return Long.bitCount(votes & seats) >= quorums.phase2();",
+                                "return Long.bitCount(votes & mask) >= quorums.phase2();",
                                 "return Long.bitCount(votes) >= quorums.phase2();")
                         .foundBy("core.DecidersTest.the_vote_of_a_node_that_is_not_yet_a_member_does_not_count"),
                 core(
@@ -112,7 +112,7 @@ final class MemberMutants {
                                 "TWIN_REMEMBERED",
                                 "two processes use one node id with different data directories, and the votes of one"
                                         + " count for the other",
-                                "forget.accept(seat);",
+                                "forget.accept(index);",
                                 "")
                         .foundBy(
                                 "core.DecidersTest.a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_the_promising_node"),
@@ -120,8 +120,8 @@ final class MemberMutants {
                                 "Members",
                                 "TWIN_CAMPAIGNS",
                                 "a node campaigns although the log records a different storage id for it",
-                                "return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);",
-                                "return (of(slot).seats() & bit(self)) != 0;")
+                                "return (of(slot).mask() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);",
+                                "return (of(slot).mask() & bit(self)) != 0;")
                         .foundBy(
                                 "core.DecidersTest.a_second_process_with_the_id_of_the_only_member_does_not_become_leader"),
                 core(
@@ -148,8 +148,8 @@ final class MemberMutants {
                                 "Reconfiguration",
                                 "NEW_VOTER_TOO_FAR_BEHIND",
                                 "a node becomes a member while it is still far behind the log",
-                                "if (isNew && (!answers || lags)) {",
-                                "if (isNew && !answers) {")
+                                "if (isNew && (!responds || lags)) {",
+                                "if (isNew && !responds) {")
                         .foundBy("core.ReconfigurationTest.a_change_waits_for_a_new_member_that_lags_far_behind"),
                 core(
                                 "Compaction",
@@ -178,8 +178,8 @@ final class MemberMutants {
                                 "LEASE_OUTLIVES_CONFIGURATION",
                                 "a leader relies on leases from the old configuration, although the new one"
                                         + " could elect another leader",
-                                "if (!voterSet.equals(cachedElectorate)) {",
-                                "if (cachedElectorate == null) {")
+                                "if (!voterSet.equals(cachedVoters)) {",
+                                "if (cachedVoters == null) {")
                         .foundBy("core.ChangingLeadersTest.a_lease_ends_when_the_members_that_granted_it_are_removed"),
                 core(
                                 "Lease",
@@ -195,7 +195,7 @@ final class MemberMutants {
                                 "ROUND_CONFIRMED_BY_ANOTHER_CONFIGURATION",
                                 "a read is confirmed by the latest configuration instead of the one in"
                                         + " effect when its round began",
-                                "                && asking.getFirst()\n                        .voterSet()\n",
+                                "                && pending.getFirst()\n                        .voterSet()\n",
                                 "                && members.latest()\n")
                         .foundBy(
                                 "core.ChangingLeadersTest.a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round"));
@@ -260,7 +260,7 @@ final class MemberMutants {
                                 "PIN_BEATS_THE_LOG",
                                 "a member trusts the first storage id that it saw for a node, even if the log records"
                                         + " another",
-                                "boolean pinned = identity.isFounder(node) && members.storage(node) == 0;",
+                                "boolean pinned = identity.isInitialMember(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
                                 "runtime.peer.HandshakeTest.the_membership_in_the_log_determines_storage_ids_and_removed_members"),
@@ -328,7 +328,7 @@ final class MemberMutants {
                                 "SOLE_FOUNDER_GROWS",
                                 "a single-member cluster adds members while its node still has bootstrap settings. A"
                                         + " restart on an empty disk would then create a second cluster",
-                                "if (identity.founding().members().size() == 1",
+                                "if (identity.bootstrapConfig().members().size() == 1",
                                 "if (changeRequest.withdrawn()")
                         .foundBy(
                                 "testkit.MembersTest.a_single_member_cluster_can_grow_only_after_its_member_is_restarted_with_join"));

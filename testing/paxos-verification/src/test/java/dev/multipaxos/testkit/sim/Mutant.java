@@ -62,7 +62,13 @@ record Mutant(String name, String breaks, String file, String original, String r
 
     /** Creates a bug in {@code dev.multipaxos.ranges}. */
     static Mutant ranges(String type, String name, String breaks, String original, String replacement) {
-        return in("extensions/paxos-ranges/src/main/java/dev/multipaxos/ranges/", type, name, breaks, original, replacement);
+        return in(
+                "extensions/paxos-ranges/src/main/java/dev/multipaxos/ranges/",
+                type,
+                name,
+                breaks,
+                original,
+                replacement);
     }
 
     private static Mutant in(

@@ -75,8 +75,8 @@ final class OuterMutants {
                         "peer/MessageWriter",
                         "READ_ROUND_DROPPED",
                         "a heartbeat is encoded without the round number that is used to confirm reads",
-                        "beat.readRound()",
-                        "Math.min(1, beat.readRound())"));
+                        "heartbeat.readRound()",
+                        "Math.min(1, heartbeat.readRound())"));
     }
 
     /** Bugs that violate the guarantees of the journal. */
@@ -86,15 +86,15 @@ final class OuterMutants {
                         "journal/Journal",
                         "BATCH_NOT_FORCED",
                         "a batch of journal records is reported as durable without an fsync",
-                        "        file.force(false);\n        number++;",
+                        "        file.sync(false);\n        number++;",
                         "        number++;"),
                 storage(
                         "journal/Journal",
                         "FORCE_RETRIED",
                         "a failed fsync is retried, and the result of the retry is trusted",
-                        "        file.force(false);\n        number++;",
-                        "        try {\n            file.force(false);\n        } catch (IOException e) {\n"
-                                + "            file.force(false);\n        }\n        number++;"),
+                        "        file.sync(false);\n        number++;",
+                        "        try {\n            file.sync(false);\n        } catch (IOException e) {\n"
+                                + "            file.sync(false);\n        }\n        number++;"),
                 storage(
                                 "journal/JournalRecovery",
                                 "TAIL_READ_THROUGH_THE_CACHE",
@@ -107,7 +107,7 @@ final class OuterMutants {
                                 "format/SegmentHeader",
                                 "SEGMENT_HEADER_NOT_FORCED",
                                 "the manifest lists a segment before its header is durable",
-                                "        Writes.all(file, pages, pages.position());\n        file.force(false);",
+                                "        Writes.all(file, pages, pages.position());\n        file.sync(false);",
                                 "        Writes.all(file, pages, pages.position());")
                         .foundBy(
                                 "storage.directory.CrashEnumerationTest.recovers_from_a_crash_during_rotation_into_a_segment_that_is_created_on_demand"),
@@ -156,7 +156,7 @@ final class OuterMutants {
                         "io/RedundantFile",
                         "MANIFEST_NOT_FORCED",
                         "the manifest is replaced by one that is not durable yet",
-                        "            file.force(true);\n",
+                        "            file.sync(true);\n",
                         ""),
                 storage(
                         "io/RedundantFile",

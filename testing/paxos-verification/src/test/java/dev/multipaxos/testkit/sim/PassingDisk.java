@@ -105,7 +105,7 @@ class PassingDisk implements Disk {
         }
 
         @Override
-        public void force(boolean metadata) {
+        public void sync(boolean metadata) {
             // The empty body is the planted bug.
         }
 

@@ -157,7 +157,7 @@ final class RangeMutants {
                         "client/TransactionResolver",
                         "WRONG_CLOCK_KEEPS_LOCKS",
                         "prepared transactions do not expire while their coordinator's clock is far ahead of real time",
-                        "caller.time.isFromWrongClock(answer.getClock())",
+                        "caller.time.isFromWrongClock(response.getClock())",
                         "false"),
                 of(
                                 "upkeep/Maintenance",

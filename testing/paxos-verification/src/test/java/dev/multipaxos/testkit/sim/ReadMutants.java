@@ -20,16 +20,16 @@ final class ReadMutants {
                                 "READS_WHAT_IT_KNOWS",
                                 "a quorum read ignores the slots that other members report, and waits only for those"
                                         + " that its node has seen",
-                                "answered | seat, Math.max(upTo, seen), ticks",
-                                "answered | seat, upTo, ticks")
+                                "responded | bit, Math.max(upTo, seen), ticks",
+                                "responded | bit, upTo, ticks")
                         .foundBy("core.QuorumReadsTest"
                                 + ".a_read_waits_until_the_slots_that_a_member_has_accepted_are_executed"),
                 core(
                                 "QuorumReads",
                                 "ASKS_FORMER_MEMBERS",
                                 "a quorum read accepts responses from a configuration that is no longer in effect",
-                                "members.of(round.upTo() + 1).equals(round.asked())",
-                                "round.isAnswered()")
+                                "members.of(round.upTo() + 1).equals(round.voters())",
+                                "round.hasQuorum()")
                         .foundBy("core.QuorumReadsTest"
                                 + ".a_read_needs_a_quorum_of_the_configuration_that_applies_after_the_reported_slot"),
                 core(
@@ -44,23 +44,23 @@ final class ReadMutants {
                                 "QUESTIONS_NUMBERED_ANEW",
                                 "a restarted node reuses the request numbers of its quorum reads, so an old response"
                                         + " can match a new request",
-                                "Math.max(begun + 1, reads.get(reads.size() - 1))",
-                                "begun + 1")
+                                "Math.max(lastRound + 1, reads.get(reads.size() - 1))",
+                                "lastRound + 1")
                         .foundBy("core.QuorumReadsTest.a_response_to_a_request_from_before_a_restart_is_ignored"),
                 runtime(
                                 "calls/LastReadIndex",
                                 "AGE_SINCE_THE_ANSWER",
                                 "the age of a read index is measured from the response instead of from the request",
-                                "askedNanos = whenAskedNanos;",
-                                "askedNanos = nanoTime.getAsLong();")
+                                "requestedNanos = requestNanos;",
+                                "requestedNanos = nanoTime.getAsLong();")
                         .foundBy(
                                 "runtime.calls.LastReadIndexTest.the_age_of_a_read_index_counts_from_the_time_of_its_request"),
                 runtime(
                                 "calls/PendingReads",
                                 "BOOKMARK_PASSED_OVER",
                                 "a read runs before the node has executed the slot that the read's bookmark names",
-                                "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
-                                "apply.read(slot, read, mayAnswer);")
+                                "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
+                                "apply.read(slot, read, mayRespond);")
                         .foundBy(
                                 "testkit.FreshnessTest"
                                         + ".a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot"));

@@ -198,6 +198,6 @@ class ReconnectsTest {
         } catch (WireException e) {
             throw new AssertionError(e);
         }
-        return edges.stream().anyMatch(ControlMessage.HandOver.class::isInstance);
+        return edges.stream().anyMatch(ControlMessage.TransferLeadership.class::isInstance);
     }
 }

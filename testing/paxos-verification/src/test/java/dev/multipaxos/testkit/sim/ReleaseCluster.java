@@ -13,13 +13,13 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.Transport;
@@ -164,7 +164,7 @@ final class ReleaseCluster {
         }
 
         private void step() throws IOException {
-            while (node != null && (node.hasMail() || node.nextTickNanos() <= network.nanoTime())) {
+            while (node != null && (node.hasEvents() || node.nextTickNanos() <= network.nanoTime())) {
                 node.turn();
                 while (node.hasRecords()) {
                     node.write();
@@ -177,7 +177,7 @@ final class ReleaseCluster {
                     node.serveCatchUpRequest();
                 }
             }
-            while (host != null && (host.hasMail() || host.nextTickNanos() <= network.nanoTime())) {
+            while (host != null && (host.hasEvents() || host.nextTickNanos() <= network.nanoTime())) {
                 assertThat(host.turn()).isNull();
                 while (host.storage().hasWork()) {
                     host.storage().write();
@@ -233,8 +233,8 @@ final class ReleaseCluster {
                     own.storageId(),
                     own.bootCount(),
                     own.position(),
-                    own.foundingRecord(),
-                    own.lifeId(),
+                    own.bootstrapRecord(),
+                    own.incarnationId(),
                     new FeatureLevels(level, own.levels().version(), 0, 0),
                     own.address(),
                     own.priority(),

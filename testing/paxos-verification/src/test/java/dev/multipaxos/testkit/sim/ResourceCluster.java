@@ -235,7 +235,7 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
             }
             checkRefusal(call);
         });
-        node(member).mailArrived();
+        node(member).wakeLoop();
         return call;
     }
 

@@ -99,7 +99,7 @@ final class ResourceHost extends ResourceProcess {
 
     @Override
     boolean hasMail() {
-        return runtime().hasMail();
+        return runtime().hasEvents();
     }
 
     @Override

@@ -7,8 +7,8 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.DurableStorage;
@@ -67,7 +67,7 @@ final class ResourceNode extends ResourceProcess {
 
     @Override
     boolean hasMail() {
-        return node().hasMail();
+        return node().hasEvents();
     }
 
     @Override

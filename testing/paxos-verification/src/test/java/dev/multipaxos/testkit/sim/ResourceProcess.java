@@ -110,7 +110,7 @@ abstract class ResourceProcess extends SimulatedProcess {
         run(() -> open(new MeteredStorage()));
         addThread(STEP_MICROS, () -> hasMail() || nextTickNanos() <= clock.nanoTime(), this::turn);
         addThread(STEP_MICROS, () -> !isWriting && (hasRecords() || idleAt <= cluster.now()), this::beginWrite);
-        mailArrived();
+        wakeLoop();
     }
 
     @Override
@@ -149,14 +149,14 @@ abstract class ResourceProcess extends SimulatedProcess {
             isRunning = SuspendableThread.spend(POLL_MICROS);
         }
         if (applyMicros > 0) {
-            mailArrived(); // The previous commands may have produced work for the other threads.
+            wakeLoop(); // The previous commands may have produced work for the other threads.
             SuspendableThread.spend(applyMicros);
         }
     }
 
     /** Wakes the threads that have work, and makes sure that they are woken again for the next tick. */
     @Override
-    final void mailArrived() {
+    final void wakeLoop() {
         if (workers.isEmpty()) {
             return;
         }
@@ -167,7 +167,7 @@ abstract class ResourceProcess extends SimulatedProcess {
             alarmAt = due;
             after(due - cluster.now(), () -> {
                 if (alarmAt <= cluster.now()) {
-                    mailArrived();
+                    wakeLoop();
                 }
             });
         }
@@ -220,7 +220,7 @@ abstract class ResourceProcess extends SimulatedProcess {
         private void takeStep() {
             run(step);
             isBusy = false;
-            mailArrived();
+            wakeLoop();
         }
     }
 
@@ -247,7 +247,7 @@ abstract class ResourceProcess extends SimulatedProcess {
             run(this::sync);
             clock.rewind(0);
             isWriting = false;
-            mailArrived();
+            wakeLoop();
         });
     }
 
@@ -307,7 +307,7 @@ abstract class ResourceProcess extends SimulatedProcess {
     }
 
     @Override
-    final int life() {
+    final int incarnationNumber() {
         return life;
     }
 

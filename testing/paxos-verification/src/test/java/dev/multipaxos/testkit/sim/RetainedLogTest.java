@@ -145,7 +145,7 @@ class RetainedLogTest {
                     return;
                 } else if (length.getInt(0) > 2_000) {
                     file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {-1, -2, -3})}, at + 1_000);
-                    file.force(false);
+                    file.sync(false);
                     return;
                 }
             }

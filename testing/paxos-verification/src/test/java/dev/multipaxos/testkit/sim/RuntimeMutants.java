@@ -17,7 +17,7 @@ final class RuntimeMutants {
                 "LOOP_FORCES_LATE",
                 "when the event loop itself calls fsync, it sends the waiting messages before the fsync instead of"
                         + " after it",
-                "context.handOver();\n" + "            if (writeOnLoop()) {",
+                "context.flush();\n" + "            if (writeOnLoop()) {",
                 "context.durable(ticket);\n" + "            if (writeOnLoop()) {"));
     }
 
@@ -28,7 +28,7 @@ final class RuntimeMutants {
                         "execution/Execution",
                         "ANSWERS_NOT_REMEMBERED",
                         "a duplicate command is executed again",
-                        "sessions.answer(command.session(), command.sequence(), answer);",
+                        "sessions.putResult(command.session(), command.sequence(), result);",
                         ""),
                 runtime(
                         "session/Sessions",
@@ -91,8 +91,8 @@ final class RuntimeMutants {
                         "session/Sessions",
                         "ANSWERS_WITHOUT_BOUND",
                         "the results that sessions keep for retried commands are not limited in total size",
-                        "while (answerBytes > answerBytesMax) {",
-                        "while (answerBytes > Long.MAX_VALUE - 1) {"),
+                        "while (resultBytes > resultBytesMax) {",
+                        "while (resultBytes > Long.MAX_VALUE - 1) {"),
                 runtime(
                         "session/Sessions",
                         "SMALL_SESSION_GOES",
@@ -105,13 +105,13 @@ final class RuntimeMutants {
                         "ANSWERS_BELOW_THE_FLOOR_KEPT",
                         "a session keeps a result that it should discard, and later returns that result for a different"
                                 + " command",
-                        "                answers[index(sequence)] = null;\n",
+                        "                results[index(sequence)] = null;\n",
                         ""),
                 runtime(
                         "session/Session",
                         "ANSWERS_LOST_IN_GROWING",
                         "a session loses its stored results when its result buffer grows",
-                        "grown[(int) (sequence & (capacity - 1))] = answers[index(sequence)];",
+                        "grown[(int) (sequence & (capacity - 1))] = results[index(sequence)];",
                         ""),
                 runtime(
                         "execution/Execution",
@@ -170,8 +170,8 @@ final class RuntimeMutants {
                         "calls/ProposalOutcomes",
                         "SESSION_OF_ANOTHER",
                         "a node adopts a session that another node opened",
-                        "if (asked == 0 || command.session() != asked) {",
-                        "if (asked == 0) {"),
+                        "if (nonce == 0 || command.session() != nonce) {",
+                        "if (nonce == 0) {"),
                 runtime(
                         "calls/SessionProposals",
                         "CALLS_OF_A_LOST_SESSION_HANG",
@@ -242,8 +242,8 @@ final class RuntimeMutants {
                         "calls/PendingReads",
                         "READ_BEFORE_EXECUTED",
                         "a read runs before the state machine has executed the log up to the read index",
-                        "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
-                        "apply.read(0, read, mayAnswer);"),
+                        "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
+                        "apply.read(0, read, mayRespond);"),
                 runtime(
                         "calls/SessionProposals",
                         "DEADLINE_FORGOTTEN",

@@ -32,7 +32,7 @@ final class SnapshotMutants {
                         "ANSWERS_NOT_RESTORED",
                         "sessions that are restored from a snapshot lack the results that they kept for retried"
                                 + " commands",
-                        "            session.put(before, answer.answer());\n",
+                        "            session.put(before, result.result());\n",
                         ""),
                 runtime(
                         "session/Sessions",
@@ -45,7 +45,7 @@ final class SnapshotMutants {
                         "session/Sessions",
                         "RESTORED_ANSWERS_NOT_COUNTED",
                         "results that are restored from a snapshot do not count towards the sessions' size limit",
-                        "        logTimeMillis = header.logTimeMillis();\n        countAnswers();",
+                        "        logTimeMillis = header.logTimeMillis();\n        countResultBytes();",
                         "        logTimeMillis = header.logTimeMillis();"),
                 runtime(
                                 "session/Sessions",
@@ -81,7 +81,7 @@ final class SnapshotMutants {
                                 "snapshot/SnapshotWriter",
                                 "SNAPSHOT_NOT_FORCED",
                                 "a snapshot file is renamed before its contents are durable",
-                                "            file.force(true);\n            file.close();",
+                                "            file.sync(true);\n            file.close();",
                                 "            file.close();")
                         .foundBy("storage.SnapshotCrashTest.replacing_small_snapshots_is_crash_safe"),
                 storage(
@@ -205,7 +205,7 @@ final class SnapshotMutants {
                                 "the event loop sees the last executed slot jump ahead before it learns that a"
                                         + " snapshot was installed",
                                 "mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.deliverEvents",
-                                "run(() -> mailbox.add(new Installed(restored))); handOver();")
+                                "run(() -> mailbox.add(new Installed(restored))); flush();")
                         .foundBy(
                                 "runtime.ApplierTest.the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot"),
                 runtime(
@@ -230,7 +230,7 @@ final class SnapshotMutants {
                                 "ANOTHER_SNAPSHOT_RECEIVED",
                                 "a received snapshot is kept although its checksum differs from the offered one",
                                 "if (!now.hasValidChecksum()) {",
-                                "if (!now.isWhole()) {")
+                                "if (!now.isComplete()) {")
                         .foundBy(
                                 "runtime.snapshot.SnapshotTransferTest.a_snapshot_that_fails_its_checksum_is_dropped_and_not_fetched_again"),
                 runtime(

@@ -12,8 +12,8 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.Transport;
@@ -188,7 +188,7 @@ final class SteppedCluster {
         }
 
         private boolean runPendingWork() throws Exception {
-            boolean worked = node.hasMail();
+            boolean worked = node.hasEvents();
             if (worked) {
                 node.turn();
             }

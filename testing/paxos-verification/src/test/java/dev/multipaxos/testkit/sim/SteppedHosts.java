@@ -6,8 +6,8 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
@@ -120,7 +120,7 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
         return call(host(at), name, deadline, (open, left) -> {
             GroupChecker checker = open.machine().checker();
             int call = calls++;
-            checker.asked(call, false);
+            checker.recordCall(call, false);
             return open.node().propose(Ledger.command(call, timer), left).whenComplete((count, failure) -> {
                 if (failure == null || (failure instanceof PaxosException known && !known.mayHaveBeenApplied())) {
                     checker.ended(call, count);
@@ -134,7 +134,7 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
         return call(host(at), name, deadline, (open, left) -> {
             Ledger ledger = open.machine();
             int call = calls++;
-            ledger.checker().asked(call, true);
+            ledger.checker().recordCall(call, true);
             Function<StateMachine.Context, Long> query = context -> {
                 ledger.checker().read(call, ledger.count);
                 return ledger.count;

@@ -15,7 +15,7 @@ final class StoreMutants {
                                 "VIEW_WITHOUT_LEASE",
                                 "a lease read uses a view (an immutable image of the state) that was opened after the"
                                         + " leader's lease had expired",
-                                "!mayAnswer.getAsBoolean() || ",
+                                "!mayRespond.getAsBoolean() || ",
                                 "")
                         .foundBy(QUERIES + "a_view_that_was_opened_without_the_lease_is_not_read"),
                 Mutant.runtime(

@@ -46,7 +46,12 @@ final class SuspendableThread extends Thread {
         }
         SimulatedProcess process = thread.process;
         thread.simulation.at(
-                thread.simulation.now() + micros, Event.Kind.EXECUTED, process, process.life(), 0, thread::proceed);
+                thread.simulation.now() + micros,
+                Event.Kind.EXECUTED,
+                process,
+                process.incarnationNumber(),
+                0,
+                thread::proceed);
         thread.suspended.release();
         thread.resumed.acquireUninterruptibly();
         return true;

@@ -11,7 +11,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import java.time.Duration;
 import java.util.List;

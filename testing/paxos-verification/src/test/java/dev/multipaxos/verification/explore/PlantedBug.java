@@ -21,7 +21,7 @@ enum PlantedBug {
      */
     ANSWER_BEFORE_DURABLE("durable before sent", 2, new ModelFault() {
         @Override
-        public boolean answersBeforeDurable() {
+        public boolean respondsBeforeDurable() {
             return true;
         }
     }),

@@ -33,10 +33,10 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     private final boolean isThorough;
 
     private @Nullable ScheduledFuture<?> timer;
-    private boolean hasAskedOthers;
+    private boolean hasTriedOthers;
     private int repeats;
     private String relayError = "";
-    private boolean isOver;
+    private boolean isDone;
 
     /** Creates a race. {@code turn} selects among several addresses of a name. */
     public ConnectionRace(Dialer dialer, ConnectionUser link, Target target, int turn) {
@@ -55,13 +55,13 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     public void start() {
         running.add(direct);
-        askNextAfter(reachability.wasBypassed(target.address()) ? 0 : Dialer.HEAD_START_NANOS);
+        tryNextAfter(reachability.wasBypassed(target.address()) ? 0 : Dialer.HEAD_START_NANOS);
         direct.start(turn);
     }
 
     /** Ends the race without a result. */
     public void cancel() {
-        isOver = true;
+        isDone = true;
         cancelTimer();
         running.forEach(ConnectionAttempt::cancel);
         running.clear();
@@ -73,15 +73,15 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         }
     }
 
-    private void askNextAfter(long nanos) {
+    private void tryNextAfter(long nanos) {
         cancelTimer();
-        if (!alternatives.isEmpty() || (hasAskedOthers && mayRepeat())) {
+        if (!alternatives.isEmpty() || (hasTriedOthers && mayRepeat())) {
             timer = dialer.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
         }
     }
 
     private void onTimer() {
-        if (isOver) {
+        if (isDone) {
             return;
         }
         ConnectionAttempt waiting = running.stream()
@@ -92,12 +92,12 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             // The member is probably down, unless the client depends on relays and this relay is partitioned from it.
             if (mayRepeat()) {
                 repeats++;
-                ask(alternatives.isEmpty() ? waiting.server() : alternatives.remove());
+                tryGateway(alternatives.isEmpty() ? waiting.server() : alternatives.remove());
             }
         } else if (!alternatives.isEmpty()) {
-            askNext();
+            tryNext();
         } else if (running.stream().anyMatch(attempt -> attempt != direct)) {
-            askNextAfter(Dialer.HEAD_START_NANOS); // On a distant link, the relay has not responded yet.
+            tryNextAfter(Dialer.HEAD_START_NANOS); // On a distant link, the relay has not responded yet.
         }
     }
 
@@ -105,15 +105,15 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         return !hasResponded && repeats < REPEATS_MAX;
     }
 
-    private void askNext() {
-        ask(alternatives.remove());
+    private void tryNext() {
+        tryGateway(alternatives.remove());
     }
 
-    private void ask(HostPort gateway) {
+    private void tryGateway(HostPort gateway) {
         ConnectionAttempt attempt = new ConnectionAttempt(dialer, gateway, target.member(), link, this);
-        hasAskedOthers = true;
+        hasTriedOthers = true;
         running.add(attempt);
-        askNextAfter(Dialer.HEAD_START_NANOS);
+        tryNextAfter(Dialer.HEAD_START_NANOS);
         InetSocketAddress resolved = reachability.resolved(gateway);
         if (resolved == null) {
             attempt.start(turn);
@@ -124,7 +124,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     @Override
     public void onAdmitted(ConnectionAttempt attempt) {
-        if (isOver) {
+        if (isDone) {
             attempt.cancel(); // The next race knows that the address works.
             return;
         }
@@ -144,20 +144,20 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     @Override
     public void onProblem(ConnectionAttempt attempt) {
-        if (!isOver && attempt == direct && !attempt.isMemberUnreachable()) {
+        if (!isDone && attempt == direct && !attempt.isMemberUnreachable()) {
             link.onProblem(attempt.server(), attempt.error(), attempt.channel());
         }
     }
 
     @Override
     public void onFailed(ConnectionAttempt attempt) {
-        if (isOver) {
+        if (isDone) {
             return;
         }
         if (attempt != direct && running.contains(direct) && !hasResponded) {
             // A load balancer may have picked a member that is down.
             alternatives.add(attempt.server());
-            askNextAfter(Dialer.HEAD_START_NANOS);
+            tryNextAfter(Dialer.HEAD_START_NANOS);
         }
         onEnded(attempt, attempt.error());
     }
@@ -168,7 +168,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             relayError = "; through " + attempt.server() + ": " + error;
         }
         if (attempt == direct && isRelayPromising()) {
-            askNext();
+            tryNext();
         } else if (running.isEmpty()) {
             fail(direct.error());
         } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded) {
@@ -185,7 +185,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private boolean isRelayPromising() {
         return target.member() != 0
-                && !hasAskedOthers
+                && !hasTriedOthers
                 && !alternatives.isEmpty()
                 && reachability.hasResponded(alternatives.element())
                 && (!hasResponded || isThorough);

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.util.Backoff;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

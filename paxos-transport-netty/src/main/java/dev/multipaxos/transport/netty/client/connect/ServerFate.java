@@ -1,8 +1,8 @@
 package dev.multipaxos.transport.netty.client.connect;
 
+import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.util.RetryGuard.Fate;
-import dev.multipaxos.transport.netty.io.HostPort;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,6 @@ package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.Backoff;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
@@ -10,6 +9,7 @@ import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerFate;
+import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
@@ -176,42 +176,42 @@ final class CatalogLocator implements Locator, Route {
 
     // ---- responses
 
-    void onLocated(int from, ClientMessage.Located answer) {
-        if (answer.id() == probeRequest) {
+    void onLocated(int from, ClientMessage.Located response) {
+        if (response.id() == probeRequest) {
             endProbe();
             calls.onProbed(from == host
-                    && answer.group() == id
-                    && answer.presence() == Presence.RUNS
-                    && answer.leader() == from);
+                    && response.group() == id
+                    && response.presence() == Presence.RUNS
+                    && response.leader() == from);
             return;
-        } else if (answer.id() != locateRequest) {
-            onRaced(from, answer);
+        } else if (response.id() != locateRequest) {
+            onRaced(from, response);
             return;
         }
         endLocate();
         calls.restartWait();
-        if (!answer.denial().isEmpty()) {
-            failAsked(call -> denied(call, answer.denial()));
+        if (!response.denial().isEmpty()) {
+            failWaiting(call -> denied(call, response.denial()));
             return;
-        } else if (answer.group() == 0) {
+        } else if (response.group() == 0) {
             switchToGroup(0);
-            failAsked(call -> new PaxosException.NotHere(
+            failWaiting(call -> new PaxosException.NotHere(
                     call.watchedGroup() != 0 ? this + " was removed" : "there is no " + this + ": create it first",
                     List.of()));
             return;
-        } else if (answer.group() < id) {
+        } else if (response.group() < id) {
             tryAnotherHost("host " + from + " knows only an earlier group of that name");
             return;
-        } else if (answer.group() > id) {
-            switchToGroup(answer.group());
+        } else if (response.group() > id) {
+            switchToGroup(response.group());
         }
-        hosts = answer.hosts();
+        hosts = response.hosts();
         stopped.remove(from);
-        if (answer.presence() == Presence.RUNS) {
-            tracksSessions = answer.mindsSessions();
-            host = cluster.connected().contains(answer.leader()) ? answer.leader() : from;
+        if (response.presence() == Presence.RUNS) {
+            tracksSessions = response.observesSessionEnd();
+            host = cluster.connected().contains(response.leader()) ? response.leader() : from;
             tried = host;
-        } else if (answer.presence() == Presence.STOPPED) {
+        } else if (response.presence() == Presence.STOPPED) {
             onStopped(from);
         } else {
             tryAnotherHost("the group is on hosts " + hosts + ", of which "
@@ -230,15 +230,15 @@ final class CatalogLocator implements Locator, Route {
                 : new PaxosException.NotExecuted("the command was refused: " + why);
     }
 
-    private void onRaced(int from, ClientMessage.Located answer) {
-        if (answer.presence() != Presence.RUNS || answer.group() < id) {
-            nearest.onAbsent(from, answer.hosts());
+    private void onRaced(int from, ClientMessage.Located response) {
+        if (response.presence() != Presence.RUNS || response.group() < id) {
+            nearest.onAbsent(from, response.hosts());
             return;
-        } else if (answer.group() > id) {
-            switchToGroup(answer.group());
+        } else if (response.group() > id) {
+            switchToGroup(response.group());
             host = 0;
         }
-        nearest.onWon(from, answer.hosts());
+        nearest.onWon(from, response.hosts());
     }
 
     private void onStopped(int on) {
@@ -249,10 +249,10 @@ final class CatalogLocator implements Locator, Route {
             return;
         }
         String why = this + " has stopped on hosts " + stopped + " of " + hosts + "; see their logs for the reason";
-        failAsked(call -> new PaxosException.NodeStopped(why, null, call.mayTakeEffect()));
+        failWaiting(call -> new PaxosException.NodeStopped(why, null, call.mayTakeEffect()));
     }
 
-    private void failAsked(Function<ClientCall<?>, PaxosException> why) {
+    private void failWaiting(Function<ClientCall<?>, PaxosException> why) {
         calls.failUpTo(locateMark, why);
         progress();
     }

@@ -244,10 +244,10 @@ public final class HostCluster implements ClientRuntime.Cluster {
         public void onMessage(ClientMessage message) {
             if (message instanceof ClientMessage.Routed routed) {
                 onRouted(routed);
-            } else if (message instanceof ClientMessage.Located answer) {
-                CatalogLocator group = byLocateRequest.get(answer.id());
+            } else if (message instanceof ClientMessage.Located response) {
+                CatalogLocator group = byLocateRequest.get(response.id());
                 if (group != null) {
-                    group.onLocated(host, answer);
+                    group.onLocated(host, response);
                     runtime.wake(group.calls());
                 }
             } else if (message instanceof ClientMessage.Description hosts) {

@@ -116,7 +116,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
         private final Consumer<Target> chosen;
         private final List<Channel> channels = new ArrayList<>();
         private int running;
-        private boolean over;
+        private boolean finished;
 
         Race(Servers servers, int runners, Consumer<Target> chosen) {
             this.servers = servers;
@@ -129,7 +129,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
                 connector.resolve(server, 0, address -> {
                     if (address == null) {
                         drop();
-                    } else if (!over) {
+                    } else if (!finished) {
                         connect(server, address);
                     }
                 });
@@ -164,13 +164,13 @@ final class NearestMemberSelector implements ServerLink.Choice {
         }
 
         private void giveUp() {
-            if (!over) {
+            if (!finished) {
                 end(nextInTurn(servers));
             }
         }
 
         private void end(HostPort server) {
-            over = true;
+            finished = true;
             channels.forEach(Channel::close);
             chosen.accept(servers.target(server));
         }
@@ -192,7 +192,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
             public void onAdmitted(ServerConnection connection, Hello.Member member) {
                 if (leftOutMembers.contains(member.from())) {
                     connection.disconnect();
-                } else if (!over) {
+                } else if (!finished) {
                     end(server);
                 }
             }
@@ -213,7 +213,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
 
             @Override
             public void onClosed(ServerConnection connection) {
-                if (!over) {
+                if (!finished) {
                     drop();
                 }
             }

@@ -7,7 +7,7 @@ import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 
 /** Derives a group's bootstrap configuration from the catalog alone, so that it is the same on every host. */
-public final class GroupFounding {
+public final class GroupBootstrap {
 
     /**
      * The maximum number of slots in flight for each group. It is part of every group's bootstrap configuration, so it
@@ -16,7 +16,7 @@ public final class GroupFounding {
      */
     public static final int ALPHA = 32;
 
-    private GroupFounding() {}
+    private GroupBootstrap() {}
 
     /**
      * {@return the bootstrap configuration of a group} It does not change when the group moves or is resized.
@@ -25,7 +25,7 @@ public final class GroupFounding {
      * @param cluster the catalog's cluster id, which takes the place of each initial member's address
      */
     public static BootstrapConfig of(GroupEntry entry, BootstrapConfig hosts, long cluster) {
-        Quorums quorums = Quorums.majority(entry.founders().size());
+        Quorums quorums = Quorums.majority(entry.initialMembers().size());
         String address = Long.toHexString(cluster).intern(); // All groups share one instance.
         return new BootstrapConfig(
                 entry.id(),
@@ -35,8 +35,8 @@ public final class GroupFounding {
                 "majority",
                 quorums.phase1(),
                 quorums.phase2(),
-                entry.founders().stream()
-                        .map(founder -> new BootstrapConfig.Founder(founder, address))
+                entry.initialMembers().stream()
+                        .map(member -> new BootstrapConfig.InitialMember(member, address))
                         .toList());
     }
 

@@ -8,20 +8,20 @@ import dev.multipaxos.spi.Transport.Answer;
  * node stops, no outcome is delivered. If the other side closes the connection, the requester is not notified and
  * simply gets no response.
  */
-final class SimulatedQuestion {
+final class SimulatedRequest {
 
     private final SimulatedTransport from;
     private final String address;
-    private final Answer answer;
+    private final Answer callback;
 
-    SimulatedQuestion(SimulatedTransport from, String address, Answer answer) {
+    SimulatedRequest(SimulatedTransport from, String address, Answer callback) {
         this.from = from;
         this.address = address;
-        this.answer = answer;
+        this.callback = callback;
     }
 
     /** {@return the requesting node} */
-    SimulatedProcess asker() {
+    SimulatedProcess requester() {
         return from.node();
     }
 
@@ -31,11 +31,11 @@ final class SimulatedQuestion {
     }
 
     /** Delivers the response. Returns whether the request was still pending. */
-    boolean isAnswered(Bytes frame) {
+    boolean complete(Bytes frame) {
         boolean open = from.ends(this);
         if (open) {
-            answer.answered(frame);
-            from.node().mailArrived();
+            callback.answered(frame);
+            from.node().wakeLoop();
         }
         return open;
     }
@@ -43,8 +43,8 @@ final class SimulatedQuestion {
     /** Fails the request unless it has already completed. */
     void fails(String why) {
         if (from.ends(this)) {
-            answer.failed(address + ": " + why);
-            from.node().mailArrived();
+            callback.failed(address + ": " + why);
+            from.node().wakeLoop();
         }
     }
 }

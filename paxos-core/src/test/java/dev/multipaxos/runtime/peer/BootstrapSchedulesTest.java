@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.HelloCodec;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * docs/decisions}).
  */
 @Tag("slow")
-class FoundingSchedulesTest {
+class BootstrapSchedulesTest {
     private static final int SCHEDULES = 3_000;
     private static final int STEPS = 120;
 
@@ -74,8 +74,8 @@ class FoundingSchedulesTest {
     }
 
     private static BootstrapConfig list(int founders, int port) {
-        List<Founder> members = IntStream.rangeClosed(1, founders)
-                .mapToObj(node -> new Founder(node, "db" + node + ":" + port))
+        List<InitialMember> members = IntStream.rangeClosed(1, founders)
+                .mapToObj(node -> new InitialMember(node, "db" + node + ":" + port))
                 .toList();
         int majority = founders / 2 + 1;
         return new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "majority", majority, majority, members);

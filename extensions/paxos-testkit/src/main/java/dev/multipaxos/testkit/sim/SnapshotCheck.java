@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * machine continues to run. It is then restored, either into a fresh state machine or into a state machine that has
  * advanced beyond the snapshot. The restored machine, called the <i>copy</i>, must then behave like the original.
  */
-final class SnapshotTrial<C, R extends @Nullable Object> {
+final class SnapshotCheck<C, R extends @Nullable Object> {
 
     private static final int COMMANDS_MIN = 4;
     private static final int COMMANDS_MAX = 16;
@@ -45,7 +45,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         Context at();
     }
 
-    private record Applied(Context at, Bytes command, Bytes answer) implements Happened {}
+    private record Applied(Context at, Bytes command, Bytes result) implements Happened {}
 
     private record Fired(Context at) implements Happened {}
 
@@ -81,7 +81,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     private final Tried tried; // how the restored machine reached its state
     private final List<Happened> happened = new ArrayList<>();
 
-    SnapshotTrial(
+    SnapshotCheck(
             GuardedWorkload<C, R> workload,
             StateMachine<C, R> machine,
             Context at,
@@ -116,7 +116,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     }
 
     /** {@return whether it is time to {@link #finish}} */
-    boolean isOver() {
+    boolean isDone() {
         return happened.size() >= commands;
     }
 
@@ -141,8 +141,8 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     }
 
     /** Applies a command to the copy, because the original has applied it. */
-    void applied(Context at, Bytes command, Bytes answer) {
-        happened(new Applied(new Place(at), command, answer));
+    void applied(Context at, Bytes command, Bytes result) {
+        happened(new Applied(new Place(at), command, result));
     }
 
     /** Fires the copy's timer, because the original's timer has fired. */
@@ -177,11 +177,12 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
             return;
         }
         Bytes encoded = apply(machine, next);
-        if (!encoded.equals(next.answer)) {
+        if (!encoded.equals(next.result)) {
             checkDeterminism();
             throw workload.found(
                     how.check + owner.get() + "; then in " + place(next) + ", the original returned "
-                            + workload.answer(next.answer) + "; " + how.how + " returns " + workload.answer(encoded)
+                            + workload.decodeResult(next.result) + "; " + how.how + " returns "
+                            + workload.decodeResult(encoded)
                             + how.hint,
                     null);
         }
@@ -223,13 +224,14 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
                 copies.forEach(copy -> deliverEvent(copy, each));
                 continue;
             }
-            List<Bytes> answers = copies.stream().map(copy -> apply(copy, next)).toList();
-            for (Bytes answer : answers) {
+            List<Bytes> results = copies.stream().map(copy -> apply(copy, next)).toList();
+            for (Bytes result : results) {
                 workload.check(
-                        answer.equals(answers.get(0)),
+                        result.equals(results.get(0)),
                         () -> "determinism: " + place(next)
                                 + ": two state machines, restored from the same snapshot of " + owner.get()
-                                + ", returned " + workload.answer(answers.get(0)) + " and " + workload.answer(answer));
+                                + ", returned " + workload.decodeResult(results.get(0)) + " and "
+                                + workload.decodeResult(result));
             }
         }
     }

@@ -12,11 +12,11 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Describe;
 import dev.multipaxos.wire.client.ClientMessage.Description;
 import dev.multipaxos.wire.client.ClientMessage.Named;
-import dev.multipaxos.wire.client.ClientMessage.Operate;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Query;
 import dev.multipaxos.wire.client.ClientMessage.QueryResult;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotTimeout how long to wait for a snapshot if the member still responds but the snapshot makes no
  *     progress
  */
-record MemberRequests(
+record AdminClient(
         Transport transport,
         HostConnections hosts,
         MemberRoutes routes,
@@ -62,20 +62,20 @@ record MemberRequests(
     private static final int HOST_STATUS_BYTES = 64 << 10;
     private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
-    MemberRequests forCluster(long id) {
-        return new MemberRequests(transport, hosts, routes, group, name, id, timeout, snapshotTimeout);
+    AdminClient forCluster(long id) {
+        return new AdminClient(transport, hosts, routes, group, name, id, timeout, snapshotTimeout);
     }
 
     /**
      * {@return a copy that sends its requests to the named group of a host cluster} A null name selects the catalog,
      * which is the group of all hosts.
      */
-    MemberRequests forGroup(@Nullable String other) {
-        return new MemberRequests(transport, hosts, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
+    AdminClient forGroup(@Nullable String other) {
+        return new AdminClient(transport, hosts, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
     }
 
-    MemberRequests withTimeouts(Duration response, Duration snapshot) {
-        return new MemberRequests(transport, hosts, routes, group, name, cluster, response, snapshot);
+    AdminClient withTimeouts(Duration response, Duration snapshot) {
+        return new AdminClient(transport, hosts, routes, group, name, cluster, response, snapshot);
     }
 
     /** {@return the member's identity and its view of the membership} */
@@ -110,12 +110,12 @@ record MemberRequests(
     }
 
     CompletableFuture<NodeStatus> status(String member) {
-        return require(member, new Operate(Task.STATUS, 0, 0))
+        return require(member, new AdminRequest(Task.STATUS, 0, 0))
                 .thenApply(response -> StatusText.read(response.body().toUtf8()));
     }
 
     CompletableFuture<HostStatus> hostStatus(String host) {
-        return sendToHost(host, new Operate(Task.STATUS, 0, 0)::withId, HOST_STATUS_BYTES)
+        return sendToHost(host, new AdminRequest(Task.STATUS, 0, 0)::withId, HOST_STATUS_BYTES)
                 .thenApply(response ->
                         StatusText.readHost(requireOk(host, response).body().toUtf8()));
     }
@@ -135,7 +135,7 @@ record MemberRequests(
         return describe(member)
                 .thenCompose(group -> send(
                         group.node() == leader ? member : group.addresses().getOrDefault(leader, member),
-                        new Operate(Task.HAND_OVER, leader, 0)))
+                        new AdminRequest(Task.TRANSFER_LEADERSHIP, leader, 0)))
                 .handle((response, failure) -> leader);
     }
 
@@ -147,7 +147,7 @@ record MemberRequests(
      *     before this call
      */
     CompletableFuture<Long> readIndex(String member) {
-        return require(member, new Operate(Task.READ_INDEX, 0, 0))
+        return require(member, new AdminRequest(Task.READ_INDEX, 0, 0))
                 .thenCompose(response -> response.body().length() == 0
                         ? CompletableFuture.completedFuture(response.slot())
                         : readIndexByQuery(member));
@@ -171,12 +171,12 @@ record MemberRequests(
     }
 
     /** {@return a snapshot that includes the slot} The member takes a new snapshot if necessary. */
-    CompletableFuture<Operated> snapshot(String member, long slot) {
+    CompletableFuture<AdminResponse> snapshot(String member, long slot) {
         return snapshot(member, slot, 0, System.nanoTime());
     }
 
-    private CompletableFuture<Operated> snapshot(String member, long slot, long progress, long progressNanos) {
-        return send(member, new Operate(Task.SNAPSHOT, 0, slot)).thenCompose(response -> {
+    private CompletableFuture<AdminResponse> snapshot(String member, long slot, long progress, long progressNanos) {
+        return send(member, new AdminRequest(Task.SNAPSHOT, 0, slot)).thenCompose(response -> {
             if (response.status() == Status.OK) {
                 return CompletableFuture.completedFuture(response);
             } else if (response.status() != Status.UNKNOWN && response.status() != Status.OVERLOADED) {
@@ -197,7 +197,7 @@ record MemberRequests(
     /** {@return the status of the member's storage after it has finished its key rotation} */
     CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
         long token = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
-        Operate request = new Operate(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
+        AdminRequest request = new AdminRequest(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
         return status(member)
                 .thenCompose(status -> {
                     // Key rotation and the reporting of quorum sizes were added in the same library version. A member
@@ -213,7 +213,7 @@ record MemberRequests(
     }
 
     /** Repeats a request until the member reports an outcome. The member enforces the deadline. */
-    private CompletableFuture<Operated> repeat(String member, Operate request) {
+    private CompletableFuture<AdminResponse> repeat(String member, AdminRequest request) {
         return send(member, request).thenCompose(response -> switch (response.status()) {
             case OK -> CompletableFuture.completedFuture(response);
             case UNKNOWN, OVERLOADED ->
@@ -223,11 +223,11 @@ record MemberRequests(
     }
 
     /** {@return the response} The future fails unless the status of the response is OK. */
-    CompletableFuture<Operated> require(String member, Operate request) {
+    CompletableFuture<AdminResponse> require(String member, AdminRequest request) {
         return send(member, request).thenApply(response -> requireOk(member, response));
     }
 
-    static Operated requireOk(String member, Operated response) {
+    static AdminResponse requireOk(String member, AdminResponse response) {
         if (response.status() != Status.OK) {
             throw refusal(member, response);
         }
@@ -235,18 +235,18 @@ record MemberRequests(
     }
 
     /** {@return the response, regardless of its status} */
-    CompletableFuture<Operated> send(String member, Operate request) {
+    CompletableFuture<AdminResponse> send(String member, AdminRequest request) {
         long responseBytes = request.task() == Task.SNAPSHOT_PART
                 ? Math.min(request.maxBytes(), request.bytes() - request.offset())
                 : request.maxBytes();
         return exchange(member, request::withId, responseBytes)
-                .thenApply(response -> expect(member, response, Operated.class));
+                .thenApply(response -> expect(member, response, AdminResponse.class));
     }
 
     /** {@return a host's response to a request that addresses no single replica, regardless of its status} */
-    CompletableFuture<Operated> sendToHost(String host, LongFunction<ClientMessage> request, long responseBytes) {
+    CompletableFuture<AdminResponse> sendToHost(String host, LongFunction<ClientMessage> request, long responseBytes) {
         return explained(host, hosts.send(routes.to(host), request, responseBytes, timeout))
-                .thenApply(response -> expect(host, response, Operated.class));
+                .thenApply(response -> expect(host, response, AdminResponse.class));
     }
 
     /** {@return the response, if it has the expected type} */
@@ -255,8 +255,8 @@ record MemberRequests(
             return type.cast(response);
         } else if (response instanceof Unrouted unrouted) {
             throw new PaxosException.Unavailable(member + ": " + PeerText.oneLine(unrouted.reason()));
-        } else if (response instanceof Operated operated && operated.status() != Status.OK) {
-            throw refusal(member, operated);
+        } else if (response instanceof AdminResponse adminResponse && adminResponse.status() != Status.OK) {
+            throw refusal(member, adminResponse);
         }
         throw new PaxosException.Unavailable(member + ": it sent an unexpected response");
     }
@@ -272,7 +272,8 @@ record MemberRequests(
         return explained(
                 member,
                 named == null
-                        ? ask(member, route, request.apply(1)).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                        ? sendOnRoute(member, route, request.apply(1))
+                                .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                         : hosts.send(
                                 route,
                                 id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),
@@ -280,7 +281,7 @@ record MemberRequests(
                                 timeout));
     }
 
-    private CompletableFuture<ClientMessage> ask(String member, MemberRoute route, ClientMessage request) {
+    private CompletableFuture<ClientMessage> sendOnRoute(String member, MemberRoute route, ClientMessage request) {
         CompletableFuture<ClientMessage> future = new CompletableFuture<>();
         transport.ask(route.address(), route.hello(cluster, group), ClientCodec.head(request), new Transport.Answer() {
             @Override
@@ -324,12 +325,12 @@ record MemberRequests(
         return failure;
     }
 
-    static PaxosException refusal(String member, Operated response) {
+    static PaxosException refusal(String member, AdminResponse response) {
         return new PaxosException.Unavailable(member + ": " + reason(response));
     }
 
     /** {@return the member's explanation of a response that is not OK} The text is safe to print. */
-    static String reason(Operated response) {
+    static String reason(AdminResponse response) {
         return PeerText.oneLine(response.body().toUtf8());
     }
 }

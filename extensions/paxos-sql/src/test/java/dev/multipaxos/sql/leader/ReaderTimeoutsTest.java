@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class ReaderPatienceTest {
+class ReaderTimeoutsTest {
     private static final String QUERY = "SELECT * FROM t WHERE id = 1";
 
-    private final ReaderPatience patience = new ReaderPatience();
+    private final ReaderTimeouts patience = new ReaderTimeouts();
 
     private static Step step(String sql) {
         Write.Builder write = Write.newBuilder().setMayUseSnapshot(true);

@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class JfrEventsTest {
+class JfrEventRecorderTest {
 
     private static final List<String> EVENTS = List.of(
             "multipaxos.Force",
@@ -33,12 +33,12 @@ class JfrEventsTest {
     private final Meters meters = new Meters(3, TimeSource.SYSTEM);
 
     private void work() {
-        var force = meters.force();
+        var force = meters.sync();
         meters.applied(meters.apply(), 5, ONE);
         meters.wrote(meters.snapshot(), 6, 100);
         meters.leaderChanged(2, 9);
         meters.stalled(1_000);
-        meters.forced(force);
+        meters.synced(force);
     }
 
     private List<String> recorded(Path file, Duration threshold) throws IOException {
@@ -51,7 +51,7 @@ class JfrEventsTest {
         }
         return RecordingFile.readAllEvents(file).stream()
                 .filter(event -> EVENTS.contains(event.getEventType().getName()))
-                .map(JfrEventsTest::text)
+                .map(JfrEventRecorderTest::text)
                 .toList();
     }
 
@@ -86,7 +86,7 @@ class JfrEventsTest {
         assertThat(start(directory.resolve("all.jfr"), "multipaxos.Force"))
                 .as("the event starts when the fsync starts, so that a slow fsync exceeds the threshold")
                 .isBeforeOrEqualTo(start(directory.resolve("all.jfr"), "multipaxos.Stall"));
-        assertThat(meters.force()).as("the recording has stopped").isNull();
+        assertThat(meters.sync()).as("the recording has stopped").isNull();
     }
 
     @Test

@@ -7,13 +7,13 @@ import dev.multipaxos.bytes.Bytes;
  * cannot look into a query. It knows a query that it has sent before, and it assumes that many queries of one class and
  * size differ only in their arguments. Thread-safe.
  */
-public final class AnsweredReads {
-    private static final int SIMILAR_ANSWERS_MIN = 32;
+public final class CompletedReads {
+    private static final int SIMILAR_RESPONSES_MIN = 32;
     private static final int EXACT_SIZE_BYTES_MAX = 64;
     private static final int HASHED_BYTES_MAX = 1 << 10;
 
-    private final AnswerCounts equal = new AnswerCounts();
-    private final AnswerCounts similar = new AnswerCounts();
+    private final ResponseCounts equal = new ResponseCounts();
+    private final ResponseCounts similar = new ResponseCounts();
 
     public void add(Class<?> type, Bytes query) {
         equal.add(content(query));
@@ -21,7 +21,7 @@ public final class AnsweredReads {
     }
 
     public boolean isFamiliar(Class<?> type, Bytes query) {
-        return equal.count(content(query)) > 0 || similar.count(classAndSize(type, query)) >= SIMILAR_ANSWERS_MIN;
+        return equal.count(content(query)) > 0 || similar.count(classAndSize(type, query)) >= SIMILAR_RESPONSES_MIN;
     }
 
     private static long content(Bytes query) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * the recorder's metadata, which would delay the node's first write.
  */
 @SuppressWarnings("UnusedVariable") // the recorder reads the fields
-final class FlightEvents implements JfrEvents {
+final class JfrEventRecorder implements EventRecorder {
 
     /** The fields common to all events. */
     @Category("Multipaxos")
@@ -33,7 +33,7 @@ final class FlightEvents implements JfrEvents {
     @Category("Multipaxos")
     @StackTrace(false)
     @Threshold("20 ms")
-    private static final class Force extends NodeEvent implements Lasting {
+    private static final class Force extends NodeEvent implements TimedEvent {
         private static final Force ANY = new Force();
 
         @Override
@@ -47,7 +47,7 @@ final class FlightEvents implements JfrEvents {
     @Category("Multipaxos")
     @StackTrace(false)
     @Threshold("20 ms")
-    private static final class Apply extends NodeEvent implements Lasting {
+    private static final class Apply extends NodeEvent implements TimedEvent {
         private static final Apply ANY = new Apply();
 
         @Label("Slot")
@@ -68,7 +68,7 @@ final class FlightEvents implements JfrEvents {
     @Label("Snapshot")
     @Category("Multipaxos")
     @StackTrace(false)
-    private static final class Taken extends NodeEvent implements Lasting {
+    private static final class Taken extends NodeEvent implements TimedEvent {
         private static final Taken ANY = new Taken();
 
         @Label("Slot")
@@ -109,29 +109,29 @@ final class FlightEvents implements JfrEvents {
 
     private final int node;
 
-    FlightEvents(int node) {
+    JfrEventRecorder(int node) {
         this.node = node;
     }
 
-    private <E extends NodeEvent> E begun(E event) {
+    private <E extends NodeEvent> E start(E event) {
         event.node = node;
         event.begin();
         return event;
     }
 
     @Override
-    public @Nullable Lasting force() {
-        return FlightRecorder.isInitialized() && Force.ANY.isEnabled() ? begun(new Force()) : null;
+    public @Nullable TimedEvent sync() {
+        return FlightRecorder.isInitialized() && Force.ANY.isEnabled() ? start(new Force()) : null;
     }
 
     @Override
-    public @Nullable Lasting apply() {
-        return FlightRecorder.isInitialized() && Apply.ANY.isEnabled() ? begun(new Apply()) : null;
+    public @Nullable TimedEvent apply() {
+        return FlightRecorder.isInitialized() && Apply.ANY.isEnabled() ? start(new Apply()) : null;
     }
 
     @Override
-    public @Nullable Lasting snapshot() {
-        return FlightRecorder.isInitialized() && Taken.ANY.isEnabled() ? begun(new Taken()) : null;
+    public @Nullable TimedEvent snapshot() {
+        return FlightRecorder.isInitialized() && Taken.ANY.isEnabled() ? start(new Taken()) : null;
     }
 
     @Override

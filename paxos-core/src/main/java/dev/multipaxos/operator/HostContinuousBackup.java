@@ -19,12 +19,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the backup directory of a host cluster up to date, as {@link LogCopy} does for nodes. The directory has the
+ * Keeps the backup directory of a host cluster up to date, as {@link ContinuousBackup} does for nodes. The directory has the
  * same files, but each slot in its log files is a batch of {@link BackupEntry entries} from many groups. The copy works
  * in rounds, each of which fetches the new slots of all groups. The batches are numbered, and a full backup gets the
  * number of the last batch that was written before the backup began. Owned by one thread.
  */
-final class HostLogCopy {
+final class HostContinuousBackup {
     private static final long ROUND_MILLIS = 500;
     /** A group counts as stuck if a failure has kept its copy from advancing for this long. */
     private static final long STUCK_MILLIS = 2_000;
@@ -40,7 +40,7 @@ final class HostLogCopy {
     private final Set<Integer> gaps = new HashSet<>(); // The groups that needed a snapshot since the last report.
     private final Set<Integer> restored = new HashSet<>(); // The groups that a restore has created.
     // Those groups in "restored" whose data has already been copied, at least in part.
-    private final Set<Integer> begun = new HashSet<>();
+    private final Set<Integer> started = new HashSet<>();
     private @Nullable BackupHeader newest;
     // Whether the backup in progress is a fresh start, which depends on no earlier file.
     private boolean isStarting;
@@ -51,7 +51,7 @@ final class HostLogCopy {
     // since the newest backup began.
     private @Nullable Map<Integer, Long> behind;
 
-    private HostLogCopy(
+    private HostContinuousBackup(
             ClusterProbe probe,
             BackupDirectory directory,
             String only,
@@ -83,7 +83,7 @@ final class HostLogCopy {
             FollowListener listener,
             boolean waitsAtStart)
             throws IOException {
-        HostLogCopy copy = new HostLogCopy(probe, directory, only, every, options, listener);
+        HostContinuousBackup copy = new HostContinuousBackup(probe, directory, only, every, options, listener);
         try (copy.backups;
                 copy.files) {
             String reported = "";
@@ -115,7 +115,7 @@ final class HostLogCopy {
 
     /** {@return the content of the directory} If the directory cannot be continued, a full backup is taken first. */
     private HostBackupSource resume() throws IOException {
-        BackupHeader any = LogCopy.expectCluster(probe, directory, files.keyId(), only);
+        BackupHeader any = ContinuousBackup.expectCluster(probe, directory, files.keyId(), only);
         probe.survey(id -> false, false);
         if (any != null) {
             try {
@@ -172,13 +172,13 @@ final class HostLogCopy {
 
     /** Copies the logs until a file that a restore needs has disappeared. */
     private void follow(HostBackupSource start) throws IOException {
-        HostCopier copier = new HostCopier(probe, backups.lease(), start.founding(), only, this::add);
+        HostCopier copier = new HostCopier(probe, backups.lease(), start.bootstrapConfig(), only, this::add);
         copier.resume(start);
         start.scan().groups().stream()
                 .map(BackupScan.Found::entry)
                 .filter(group -> group.seed().slot() > 0)
                 .forEach(group -> restored.add(group.id()));
-        noteBegun(copier.groups());
+        recordStarted(copier.groups());
         hasStarted = true;
         LagMonitor lag = new LagMonitor(
                 System::nanoTime,
@@ -190,11 +190,11 @@ final class HostLogCopy {
         listener.event("copying the logs of "
                 + (only.isEmpty() ? GroupNames.count(copier.groups().size()) : GroupNames.quote(only)));
         while (!files.reportDeletedFile(newest(), listener)) {
-            long begunMillis = System.currentTimeMillis();
+            long startMillis = System.currentTimeMillis();
             long endNanos = System.nanoTime() + ROUND_MILLIS * 1_000_000;
             copyRound(copier, endNanos);
-            commit(copier, begunMillis);
-            report(copier, lag, begunMillis);
+            commit(copier, startMillis);
+            report(copier, lag, startMillis);
             newest = backups.poll(newest());
             Waits.pause(Math.max(1, (endNanos - System.nanoTime()) / 1_000_000));
         }
@@ -233,33 +233,33 @@ final class HostLogCopy {
      * Records that the directory has every command acknowledged before the round began. A {@link BackupEntry.Behind}
      * entry lists the groups for which this is not yet known to be true.
      */
-    private void commit(HostCopier copier, long begunMillis) throws IOException {
+    private void commit(HostCopier copier, long startMillis) throws IOException {
         Map<Integer, Long> lagging = new HashMap<>();
         for (GroupCursor group : copier.groups()) {
             lagging.put(group.id(), group.completeMillis());
         }
         lagging.put(BootstrapConfig.CATALOG, copier.listedMillis());
-        lagging.values().removeIf(millis -> millis >= begunMillis);
+        lagging.values().removeIf(millis -> millis >= startMillis);
         if (!lagging.equals(behind)) {
             behind = lagging;
             entries.add(new BackupEntry.Behind(lagging));
         }
         entries.flush();
-        files.storeProgress(newest(), new BackupProgress(batch, begunMillis));
+        files.storeProgress(newest(), new BackupProgress(batch, startMillis));
     }
 
     /**
      * Reports the status to the listener. The reported lag is the largest lag of any group, and the reported slots are
      * sums over all groups. Also warns about gaps in the copied logs.
      */
-    private void report(HostCopier copier, LagMonitor lag, long begunMillis) {
+    private void report(HostCopier copier, LagMonitor lag, long startMillis) {
         List<GroupCursor> groups = copier.groups();
         long complete = groups.stream().mapToLong(GroupCursor::completeMillis).reduce(copier.listedMillis(), Math::min);
         long copied = groups.stream().mapToLong(GroupCursor::slot).sum();
         Map<String, String> stuck = copier.problems(
-                group -> !group.problem().isEmpty() && begunMillis - group.completeMillis() > STUCK_MILLIS);
+                group -> !group.problem().isEmpty() && startMillis - group.completeMillis() > STUCK_MILLIS);
         String obstacle = "";
-        if (begunMillis - copier.listedMillis() > STUCK_MILLIS
+        if (startMillis - copier.listedMillis() > STUCK_MILLIS
                 && !copier.catalog().problem().isEmpty()) {
             obstacle = "the catalog, which lists the groups, cannot be copied: "
                     + copier.catalog().problem();
@@ -272,20 +272,20 @@ final class HostLogCopy {
         groups.stream()
                 .filter(group -> gaps.contains(group.id()))
                 // A restored group begins with a snapshot, so do not report its first snapshot as a gap.
-                .filter(group -> begun.contains(group.id()) || !restored.contains(group.id()))
+                .filter(group -> started.contains(group.id()) || !restored.contains(group.id()))
                 .forEach(group -> skipped.put(group.name(), "its log continues after a snapshot"));
         gaps.clear();
-        noteBegun(groups);
+        recordStarted(groups);
         if (!skipped.isEmpty()) {
             listener.event("WARNING: no host has the next slots of " + GroupNames.count(skipped.size())
                     + " any more, so the points in time in that gap cannot be restored:" + GroupNames.lines(skipped));
         }
     }
 
-    private void noteBegun(List<GroupCursor> groups) {
-        begun.clear();
+    private void recordStarted(List<GroupCursor> groups) {
+        started.clear();
         groups.stream()
                 .filter(group -> group.slot() > 0 && restored.contains(group.id()))
-                .forEach(group -> begun.add(group.id()));
+                .forEach(group -> started.add(group.id()));
     }
 }

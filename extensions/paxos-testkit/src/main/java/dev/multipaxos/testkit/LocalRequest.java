@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A one-shot request from one node of a {@link LocalNetwork} to another. The requesting node connects as a client.
  * Owned by the requester's thread.
  */
-final class LocalQuestion {
+final class LocalRequest {
     private static final long LIMIT_SECONDS = 5;
 
     private final LocalNetwork network;
@@ -18,8 +18,8 @@ final class LocalQuestion {
     private final int to;
     private final String address;
     private final Bytes hello;
-    private final Bytes question;
-    private final Answer answer;
+    private final Bytes request;
+    private final Answer callback;
     private final long startNanos = System.nanoTime();
 
     private @Nullable LocalTransport target; // null until connected
@@ -33,14 +33,14 @@ final class LocalQuestion {
      *
      * @throws IllegalArgumentException if the address is not a valid node address
      */
-    LocalQuestion(LocalNetwork network, int from, String address, Bytes hello, Bytes question, Answer answer) {
+    LocalRequest(LocalNetwork network, int from, String address, Bytes hello, Bytes request, Answer callback) {
         this.network = network;
         this.from = from;
         this.to = LocalNetwork.nodeAt(address);
         this.address = address;
         this.hello = hello;
-        this.question = question;
-        this.answer = answer;
+        this.request = request;
+        this.callback = callback;
     }
 
     /** Advances the request if possible. Returns whether it has finished and the callback was notified. */
@@ -56,7 +56,7 @@ final class LocalQuestion {
         if (arrived != null) {
             finished = true;
             connectedTo.clientLeft(connection);
-            answer.answered(arrived);
+            callback.answered(arrived);
         } else if (gone) {
             fail("the connection was closed before a response arrived");
         } else if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
@@ -80,7 +80,7 @@ final class LocalQuestion {
         } else {
             target = found;
             connection = found.admitClient(this::onFrame, () -> closedByTarget = true);
-            found.fromClient(connection, question);
+            found.fromClient(connection, request);
         }
     }
 
@@ -93,6 +93,6 @@ final class LocalQuestion {
     /** Fails the request. */
     void fail(String why) {
         finished = true;
-        answer.failed(address + ": " + why);
+        callback.failed(address + ": " + why);
     }
 }

@@ -10,7 +10,7 @@ import dev.multipaxos.wire.HeaderWriter;
  * @param kind the number of the field that holds the message
  * @param content the generated message
  */
-public record DecodedHeader(int kind, MessageLite content) {
+public record OutgoingHeader(int kind, MessageLite content) {
 
     /** Writes the message as a field of a head. */
     public void writeTo(HeaderWriter out) {

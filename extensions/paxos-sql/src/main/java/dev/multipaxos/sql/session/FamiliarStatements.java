@@ -1,9 +1,9 @@
 package dev.multipaxos.sql.session;
 
-import dev.multipaxos.util.AnswerCounts;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.ResponseCounts;
+import dev.multipaxos.util.RetryGuard;
 import java.util.List;
 
 /**
@@ -11,10 +11,10 @@ import java.util.List;
  * Statements that differ only in arguments, digits and string literals are of one kind. A statement is familiar only if
  * one of its kind and at least about its size has been answered, because a huge value can be fatal. Thread-safe.
  */
-final class AnsweredStatements {
+final class FamiliarStatements {
     private static final int SMALL_BYTES = 256;
 
-    private final AnswerCounts kinds = new AnswerCounts();
+    private final ResponseCounts kinds = new ResponseCounts();
 
     /** {@return the guard for all attempts of a request with these statements} */
     RetryGuard guard(List<Statement> statements) {

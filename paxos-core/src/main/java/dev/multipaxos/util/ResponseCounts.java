@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * Counts how often members have answered each kind of request, for a {@link RetryGuard}. The table has a fixed size, so
  * a kind can displace another, and concurrent additions can be lost. A count is therefore a lower bound. Thread-safe.
  */
-public final class AnswerCounts {
+public final class ResponseCounts {
     private static final int INDEX_BITS = 12;
     private static final long COUNT_MAX = 0xff;
 

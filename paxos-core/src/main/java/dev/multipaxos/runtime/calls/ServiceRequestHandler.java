@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Each request counts against the {@link RequestBudget} until its response is sent or its deadline passes. Owned by the
  * event loop.
  */
-public final class MemberRequests {
+public final class ServiceRequestHandler {
 
     /** The connections to the other members. */
     public interface Peers {
@@ -70,7 +70,7 @@ public final class MemberRequests {
      *
      * @param timeoutNanos how long the service may take to respond before the request is abandoned
      */
-    public MemberRequests(Parts parts, long timeoutNanos) {
+    public ServiceRequestHandler(Parts parts, long timeoutNanos) {
         this.parts = parts;
         this.timeoutNanos = timeoutNanos;
     }
@@ -101,9 +101,9 @@ public final class MemberRequests {
     }
 
     /** Queues a request for the apply thread, which skips it if it has ended by then. */
-    void serve(Bytes request, EncodedService.Requester requester, BooleanSupplier isOver) {
+    void serve(Bytes request, EncodedService.Requester requester, BooleanSupplier isDone) {
         parts.apply().execute(() -> {
-            if (!isOver.getAsBoolean()) {
+            if (!isDone.getAsBoolean()) {
                 parts.service().accept(request, requester);
             }
         });
@@ -140,7 +140,7 @@ public final class MemberRequests {
     }
 
     /** Abandons the requests that the service has not responded to in time. Called every few ticks. */
-    public void sweep(long nowNanos) {
+    public void checkTimeouts(long nowNanos) {
         open.removeIf(request -> {
             boolean isOverdue = request.deadlineNanos - nowNanos <= 0;
             if (isOverdue) {

@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * deletion of old segments. Only the last record of each slot is copied, so each slot's latest state is unchanged even
  * if a crash interrupts the copy. Owned by the storage thread.
  */
-final class LogCopy implements DurableStorage.RecordVisitor {
+final class LogRelocation implements DurableStorage.RecordVisitor {
 
     private record Last(int kind, Bytes bytes) {}
 
@@ -20,9 +20,9 @@ final class LogCopy implements DurableStorage.RecordVisitor {
     private final long lastSlot;
     private final TreeMap<Long, Last> read = new TreeMap<>();
     private long next;
-    private boolean isWhole = true;
+    private boolean isComplete = true;
 
-    LogCopy(SharedJournal journal, GroupStorage part, long lastSlot) {
+    LogRelocation(SharedJournal journal, GroupStorage part, long lastSlot) {
         this.journal = journal;
         this.part = part;
         this.lastSlot = lastSlot;
@@ -33,16 +33,16 @@ final class LogCopy implements DurableStorage.RecordVisitor {
         return part;
     }
 
-    boolean isOver() {
-        return next > lastSlot || !isWhole;
+    boolean isDone() {
+        return next > lastSlot || !isComplete;
     }
 
     /**
      * {@return whether no records were lost} If some were lost, the old segments must be kept, so that every restart
      * detects the corruption.
      */
-    boolean isWhole() {
-        return isWhole;
+    boolean isComplete() {
+        return isComplete;
     }
 
     /** Copies the next slots, and returns their approximate size in bytes. */
@@ -60,7 +60,7 @@ final class LogCopy implements DurableStorage.RecordVisitor {
         }
         long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);
         long bytes = 0;
-        if (isWhole && readTo >= next) {
+        if (isComplete && readTo >= next) {
             for (Map.Entry<Long, Last> slot :
                     read.subMap(next, true, readTo, true).entrySet()) {
                 bytes += part.write(
@@ -79,6 +79,6 @@ final class LogCopy implements DurableStorage.RecordVisitor {
 
     @Override
     public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
-        isWhole = false;
+        isComplete = false;
     }
 }

@@ -6,7 +6,7 @@ package dev.multipaxos.runtime.loop;
  *
  * @param <L> the loop interface that handles the event
  */
-public interface Answer<L> extends LoopEvent<L> {
+public interface ResponseEvent<L> extends LoopEvent<L> {
 
     /** {@return the client's connection} */
     long connection();

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * delays anybody. The leader cannot know whether a write will follow, so it goes by the earlier transactions that began
  * with the same query. Guarded by the mutex of the {@link Sequencer}.
  */
-final class ReaderPatience {
+final class ReaderTimeouts {
     private static final long INITIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long UNLIMITED = Long.MAX_VALUE;

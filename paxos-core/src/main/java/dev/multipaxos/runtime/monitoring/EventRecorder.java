@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
  * Reports rare or slow operations of a node to Java Flight Recorder. Does nothing if the JVM does not include Flight
  * Recorder.
  */
-interface JfrEvents {
+interface EventRecorder {
 
-    JfrEvents NONE = new JfrEvents() {};
+    EventRecorder NONE = new EventRecorder() {};
 
     /** An operation in progress, which is recorded when it ends. */
-    interface Lasting {
+    interface TimedEvent {
         /**
          * Ends the operation.
          *
@@ -22,22 +22,22 @@ interface JfrEvents {
     }
 
     /** {@return the recorder for a node's events} A custom runtime image may lack the JFR module. */
-    static JfrEvents of(int node) {
-        return ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new FlightEvents(node) : NONE;
+    static EventRecorder of(int node) {
+        return ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new JfrEventRecorder(node) : NONE;
     }
 
     /** Starts an event for a journal fsync. Returns null if the event is disabled. */
-    default @Nullable Lasting force() {
+    default @Nullable TimedEvent sync() {
         return null;
     }
 
     /** Starts an event for applying a slot. Returns null if the event is disabled. */
-    default @Nullable Lasting apply() {
+    default @Nullable TimedEvent apply() {
         return null;
     }
 
     /** Starts an event for taking a snapshot. Returns null if the event is disabled. */
-    default @Nullable Lasting snapshot() {
+    default @Nullable TimedEvent snapshot() {
         return null;
     }
 

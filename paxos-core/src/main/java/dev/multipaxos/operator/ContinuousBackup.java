@@ -4,7 +4,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.util.Backoff;
-import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps a backup directory up to date by taking periodic backups and copying the log between the backups. Any member
  * can provide the next part of the log, because chosen values are the same everywhere. Owned by one thread.
  */
-final class LogCopy {
+final class ContinuousBackup {
     private static final long IDLE_MILLIS = 200;
     private static final long RETRY_MILLIS_MAX = 2_000;
 
@@ -43,7 +43,7 @@ final class LogCopy {
      *     already has a backup
      */
     static void run(
-            MemberRequests requests,
+            AdminClient requests,
             List<String> members,
             Path place,
             Duration every,
@@ -61,12 +61,12 @@ final class LogCopy {
             BackupHeader any = directory.newestHeader();
             String only = Objects.requireNonNullElse(requests.name(), "");
             if (any == null ? BackupWriter.isOfHosts(probe, requests) : any.isOfHosts() || !only.isEmpty()) {
-                HostLogCopy.run(probe, directory, only, every, options, listener, waitsAtStart && any != null);
+                HostContinuousBackup.run(probe, directory, only, every, options, listener, waitsAtStart && any != null);
                 return;
             }
             try (BackupScheduler backups = new BackupScheduler(
                     requests, () -> new BackupTask(probe, options), directory, every.toMillis(), listener)) {
-                LogCopy copy = new LogCopy(probe, directory, options, backups, listener);
+                ContinuousBackup copy = new ContinuousBackup(probe, directory, options, backups, listener);
                 if (!waitsAtStart) {
                     copy.source.address();
                 }
@@ -87,7 +87,7 @@ final class LogCopy {
         }
     }
 
-    private LogCopy(
+    private ContinuousBackup(
             ClusterProbe probe,
             BackupDirectory directory,
             BackupOptions options,
@@ -229,7 +229,7 @@ final class LogCopy {
         }
         replaceDeletedFiles();
         source.check();
-        Operated response = source.read(next);
+        AdminResponse response = source.read(next);
         switch (response.status()) {
             case OK -> {
                 lag.chosen(response.slot());
@@ -239,8 +239,8 @@ final class LogCopy {
                 }
             }
             case OVERLOADED -> Waits.pause(IDLE_MILLIS);
-            case OUTSIDE_WINDOW -> bridgeGap(MemberRequests.reason(response));
-            default -> throw MemberRequests.refusal(source.address(), response);
+            case OUTSIDE_WINDOW -> bridgeGap(AdminClient.reason(response));
+            default -> throw AdminClient.refusal(source.address(), response);
         }
     }
 
