@@ -52,7 +52,6 @@ public final class Bookmark {
      * of a {@link PaxosHost} needs a majority of the replicas. {@link #parse} has no such cost.
      *
      * @param slot the value that {@link #slot} returned in the process that had the bookmark
-     * @return a new bookmark
      * @throws IllegalArgumentException if the slot is negative
      */
     public static Bookmark at(long slot) {
@@ -67,7 +66,6 @@ public final class Bookmark {
      * Recreates a bookmark from the text that {@link #token} returned in another process.
      *
      * @param token the value that {@link #token} returned in the other process
-     * @return a new bookmark
      * @throws IllegalArgumentException if the text is not a token
      */
     public static Bookmark parse(String token) {

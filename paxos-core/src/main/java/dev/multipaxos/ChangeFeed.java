@@ -63,7 +63,6 @@ public final class ChangeFeed<C> {
     /**
      * An executed command.
      *
-     * @param position its position
      * @param command the command, as the state machine received it
      * @param <C> the type of commands
      */
@@ -83,7 +82,6 @@ public final class ChangeFeed<C> {
      * A consumer's position, which is stored under a name in the group's replicated state. The members keep their
      * journals from that position on.
      *
-     * @param name the name
      * @param id distinguishes the cursor from a deleted one with the same name
      * @param position the position from which the consumer resumes
      * @param retainedBytesMax the maximum amount of log that the members keep for this cursor
@@ -142,7 +140,6 @@ public final class ChangeFeed<C> {
      * @param codec the codec for commands
      * @param deadline the timeout of a request
      * @param <C> the type of commands
-     * @return the feed
      */
     public static <C> ChangeFeed<C> by(Carrier carrier, Codec<C> codec, Duration deadline) {
         return new ChangeFeed<>(carrier, codec, deadline, 0);
@@ -201,7 +198,6 @@ public final class ChangeFeed<C> {
      *
      * @param from the first position to include
      * @param wait the longest time to wait if the position is at the end of the log; it is capped at 5 s
-     * @return the page
      */
     public CompletableFuture<Page<C>> read(Position from, Duration wait) {
         if (wait.isNegative()) {
@@ -250,7 +246,6 @@ public final class ChangeFeed<C> {
      * A group can have up to 64 cursors.
      *
      * @param name a case-sensitive name of up to 128 bytes
-     * @return the cursor
      */
     public CompletableFuture<Cursor> openCursor(String name) {
         long id = ThreadLocalRandom.current().nextLong();
@@ -269,7 +264,6 @@ public final class ChangeFeed<C> {
      * Moves a cursor forward, so that the members may delete the log before its new position. A cursor never moves
      * back.
      *
-     * @param cursor the cursor
      * @param next the position from which the consumer will resume, usually {@link Page#next}
      * @return the updated cursor
      */

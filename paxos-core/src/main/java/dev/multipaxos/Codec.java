@@ -17,7 +17,6 @@ public interface Codec<T> {
     /**
      * Encodes a value.
      *
-     * @param value the value
      * @return the encoded bytes; their backing array must not be modified afterwards
      */
     Bytes encode(T value);
@@ -94,7 +93,6 @@ public interface Codec<T> {
      * @param encode converts a value to bytes
      * @param decode converts bytes to a value
      * @param <T> the type of the values
-     * @return the codec
      */
     static <T> Codec<T> of(Function<T, byte[]> encode, Function<byte[], T> decode) {
         return new Codec<>() {

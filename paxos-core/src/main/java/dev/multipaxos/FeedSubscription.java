@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link ChangeFeed#subscribe}. Each attempt reads the changes, passes them to the handler, and commits
- * (saves) the cursor's new position. The state is owned by the thread of the current attempt.
+ * Implements {@link ChangeFeed#subscribe}. Each attempt reads the changes, passes them to the handler, and commits the
+ * cursor's new position. The state is owned by the thread of the current attempt.
  *
  * @param <C> the type of commands
  */

@@ -32,7 +32,6 @@ public final class Freshness {
     /**
      * Creates a requirement from a consistency level.
      *
-     * @param consistency the consistency level
      * @return the equivalent requirement, which can be combined with a bookmark
      */
     public static Freshness of(Consistency consistency) {
@@ -42,9 +41,6 @@ public final class Freshness {
     /**
      * Requires a state that includes the bookmark's slot. If the member has not applied that slot yet, it delays its
      * response until it has applied the slot. The response advances the bookmark.
-     *
-     * @param bookmark the bookmark
-     * @return the requirement
      */
     public static Freshness after(Bookmark bookmark) {
         return of(Consistency.LOCAL).andAfter(bookmark);
@@ -62,7 +58,6 @@ public final class Freshness {
      * clock and violate this requirement.
      *
      * @param age the maximum staleness
-     * @return the requirement
      * @throws IllegalArgumentException if the age is not positive
      */
     public static Freshness within(Duration age) {

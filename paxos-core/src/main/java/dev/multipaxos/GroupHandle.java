@@ -25,7 +25,6 @@ public interface GroupHandle<C, R> {
     /**
      * Proposes a command with the {@linkplain #defaultDeadline default timeout}.
      *
-     * @param command the command
      * @return the result; see {@link #propose(Object, Duration)}
      */
     default CompletableFuture<R> propose(C command) {
@@ -50,7 +49,6 @@ public interface GroupHandle<C, R> {
     /**
      * Proposes a command with the {@linkplain #defaultDeadline default timeout}, and advances a bookmark.
      *
-     * @param command the command
      * @param seen the bookmark, as in {@link #propose(Object, Bookmark, Duration)}
      * @return the result; see {@link #propose(Object, Duration)}
      */
@@ -61,7 +59,6 @@ public interface GroupHandle<C, R> {
     /**
      * Proposes a command and advances a bookmark for read-your-writes.
      *
-     * @param command the command
      * @param seen the bookmark. Before the future completes, the bookmark advances to the command's slot or slightly
      *     beyond. Reads {@linkplain Freshness#after after} the bookmark then see the command
      * @param deadline the timeout of the call

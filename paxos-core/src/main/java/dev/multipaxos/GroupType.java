@@ -36,7 +36,6 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
          * @param store identifies the state machine's store (its own database) on this host. The value is stable across
          *     restarts, and changes when the group is recreated or moves back to this host.
          *     {@link HostListener#groupLeft} reports when the store can be deleted
-         * @return the state machine
          */
         S make(String group, int store);
     }
@@ -80,7 +79,6 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
-     * @return the type
      * @throws IllegalArgumentException if the name is empty or too long, contains control characters, or starts or ends
      *     with a space
      */
@@ -99,7 +97,6 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
-     * @return the type
      * @throws IllegalArgumentException if the name is invalid, as for {@link #of}
      */
     public static <S extends DurableStateMachine<C, R>, C, R> GroupType<S, C, R> stored(

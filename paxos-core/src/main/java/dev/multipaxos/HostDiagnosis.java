@@ -15,8 +15,8 @@ final class HostDiagnosis {
 
     static List<Problem> of(HostStatus host) {
         List<Problem> problems = new ArrayList<>();
-        // If the catalog (the group that lists all other groups) has no leader, the unreachable hosts are not reported
-        // here. The problem that reports the missing leader already lists them.
+        // If the catalog has no leader, the unreachable hosts are not reported here. The problem that reports the
+        // missing leader already lists them.
         if (host.catalogLeader() != 0
                 && !host.unreachable().isEmpty()
                 && host.catalog().membership().joining().isEmpty()) {

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a {@link StopSafety} for hosts. {@link StopSafetyRule} checks the catalog (the group that lists all other
- * groups), and this class checks the other groups.
+ * Computes a {@link StopSafety} for hosts. {@link StopSafetyRule} checks the catalog, and this class checks the other
+ * groups.
  */
 final class HostStopSafetyRule {
 

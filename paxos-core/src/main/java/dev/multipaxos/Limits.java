@@ -116,7 +116,6 @@ public record Limits(
      * window.
      *
      * @param alpha the window, in slots
-     * @return the modified copy
      */
     public Limits withAlpha(int alpha) {
         int fitting = (int) Math.min(Integer.MAX_VALUE, Math.max(ring, 2L * alpha));
@@ -127,7 +126,6 @@ public record Limits(
      * Sets the number of slots kept in memory.
      *
      * @param ring the size of the ring, in slots
-     * @return the modified copy
      */
     public Limits withRing(int ring) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
@@ -137,7 +135,6 @@ public record Limits(
      * Sets the size at which a batch is closed.
      *
      * @param batchBytes the size, in bytes
-     * @return the modified copy
      */
     public Limits withBatchBytes(int batchBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
@@ -147,7 +144,6 @@ public record Limits(
      * Sets the maximum size of a command.
      *
      * @param valueBytes the size, in bytes
-     * @return the modified copy
      */
     public Limits withValueBytes(int valueBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
@@ -158,7 +154,6 @@ public record Limits(
      * default is recomputed for the new frame size.
      *
      * @param frameBytes the size, in bytes
-     * @return the modified copy
      */
     public Limits withFrameBytes(int frameBytes) {
         return withFrameBytes(frameBytes, heapBytes());
@@ -173,7 +168,6 @@ public record Limits(
      * Sets the maximum number of pending requests.
      *
      * @param pendingCalls the number of requests
-     * @return the modified copy
      */
     public Limits withPendingCalls(int pendingCalls) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
@@ -183,7 +177,6 @@ public record Limits(
      * Sets the maximum total payload that a node holds.
      *
      * @param memoryBytes the limit, in bytes
-     * @return the modified copy
      */
     public Limits withMemoryBytes(long memoryBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);

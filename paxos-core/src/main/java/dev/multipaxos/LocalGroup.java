@@ -22,7 +22,6 @@ public interface LocalGroup<C, R> extends GroupHandle<C, R> {
      * @param type the class of the state machine, or a supertype. The state machine may be wrapped in any number of
      *     {@link StateMachineWrapper}s
      * @param <S> the type of the state machine
-     * @return the reader
      * @throws IllegalArgumentException if the state machine is not of this type; the message states both classes. If a
      *     group is not running on this host yet, the reads fail with this exception instead
      */

@@ -72,7 +72,6 @@ public final class Members {
          * Starts a change.
          *
          * @param request the requested change
-         * @return the change
          */
         MembershipChange change(Request request);
     }
@@ -161,7 +160,6 @@ public final class Members {
      * Adds a node as a member.
      *
      * @param node the node's id, which must never have been used before
-     * @return the change
      */
     public MembershipChange add(int node) {
         return change(Set.of(), Set.of(node));
@@ -182,7 +180,6 @@ public final class Members {
      *
      * @param removed the member's id
      * @param added the new node's id, which must never have been used before
-     * @return the change
      */
     public MembershipChange replace(int removed, int added) {
         return change(Set.of(removed), Set.of(added));

@@ -45,7 +45,6 @@ public record Membership(List<Member> members, int phase1, int phase2) {
      * Creates an initial membership with majority quorums.
      *
      * @param members one string of the form {@code id=host:port} per member, in any order
-     * @return the membership
      * @throws PaxosException.InvalidConfiguration if any string is malformed; the exception lists all such strings
      */
     public static Membership of(String... members) {
@@ -72,7 +71,6 @@ public record Membership(List<Member> members, int phase1, int phase2) {
      * Creates an initial membership with majority quorums.
      *
      * @param members the members, in any order
-     * @return the membership
      */
     public static Membership of(List<Member> members) {
         return new Membership(members, 0, 0);

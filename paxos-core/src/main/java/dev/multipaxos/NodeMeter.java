@@ -41,7 +41,6 @@ public interface NodeMeter extends NodeListener {
     /**
      * Called when this node has applied a slot that contains commands.
      *
-     * @param slot the slot
      * @param commands the number of commands, including those that maintain sessions
      * @param bytes the total size of the commands
      * @param nanos the time taken, mostly by {@link StateMachine#apply} and by callbacks chained to the results

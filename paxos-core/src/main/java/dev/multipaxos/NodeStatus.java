@@ -173,8 +173,8 @@ public final class NodeStatus extends NodeStatusProperties {
         int sessions();
 
         /**
-         * {@return the number of frames (network messages) dropped since the node started, either because they were
-         * misaddressed or because a queue was full}
+         * {@return the number of frames dropped since the node started, either because they were misaddressed or
+         * because a queue was full}
          */
         long framesDropped();
 

@@ -77,381 +77,229 @@ public final class NodeStatusBuilder {
 
     NodeStatusBuilder() {}
 
-    /**
-     * Sets {@link NodeStatus#node}. The default is 1.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#node}. The default is 1. */
     public NodeStatusBuilder node(int node) {
         this.node = node;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#group}. The default is 1.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#group}. The default is 1. */
     public NodeStatusBuilder group(int group) {
         this.group = group;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#role}. The default is {@link NodeStatus.Role#FOLLOWER}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#role}. The default is {@link NodeStatus.Role#FOLLOWER}. */
     public NodeStatusBuilder role(NodeStatus.Role role) {
         this.role = Objects.requireNonNull(role, "role");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#leader}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#leader}. The default is 0. */
     public NodeStatusBuilder leader(int leader) {
         this.leader = leader;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#ballot}. The default is {@link Ballot#ZERO}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#ballot}. The default is {@link Ballot#ZERO}. */
     public NodeStatusBuilder ballot(Ballot ballot) {
         this.ballot = Objects.requireNonNull(ballot, "ballot");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#port}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#port}. The default is 0. */
     public NodeStatusBuilder port(int port) {
         this.port = port;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#failure}. The default is null.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#failure}. The default is null. */
     public NodeStatusBuilder failure(@Nullable Throwable failure) {
         this.failure = failure;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#chosenUpTo}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#chosenUpTo}. The default is 0. */
     public NodeStatusBuilder chosenUpTo(long chosenUpTo) {
         this.chosenUpTo = chosenUpTo;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#knownUpTo}. The status reports the higher of this value and {@link #chosenUpTo}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#knownUpTo}. The status reports the higher of this value and {@link #chosenUpTo}. */
     public NodeStatusBuilder knownUpTo(long knownUpTo) {
         this.knownUpTo = knownUpTo;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#executedSlot}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#executedSlot}. The default is 0. */
     public NodeStatusBuilder executedSlot(long executedSlot) {
         this.executedSlot = executedSlot;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#clearedUpTo}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#clearedUpTo}. The default is 0. */
     public NodeStatusBuilder clearedUpTo(long clearedUpTo) {
         this.clearedUpTo = clearedUpTo;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#waitingBytes}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#waitingBytes}. The default is 0. */
     public NodeStatusBuilder waitingBytes(long waitingBytes) {
         this.waitingBytes = waitingBytes;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#executing}. The default is zero.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#executing}. The default is zero. */
     public NodeStatusBuilder executing(Duration executing) {
         this.executing = Objects.requireNonNull(executing, "executing");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#lag}. The default is zero.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#lag}. The default is zero. */
     public NodeStatusBuilder lag(Duration lag) {
         this.lag = Objects.requireNonNull(lag, "lag");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#time}. The default is the epoch.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#time}. The default is the epoch. */
     public NodeStatusBuilder logTime(Instant logTime) {
         this.logTime = Objects.requireNonNull(logTime, "logTime");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#rebuilding}. The default is false.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#rebuilding}. The default is false. */
     public NodeStatusBuilder rebuilding(boolean rebuilding) {
         this.rebuilding = rebuilding;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Snapshots#slot}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Snapshots#slot}. The default is 0. */
     public NodeStatusBuilder snapshotSlot(long snapshotSlot) {
         this.snapshotSlot = snapshotSlot;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Snapshots#time}. The default is null.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Snapshots#time}. The default is null. */
     public NodeStatusBuilder snapshotTime(@Nullable Instant snapshotTime) {
         this.snapshotTime = snapshotTime;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Snapshots#transfers}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Snapshots#transfers}. The default is empty. */
     public NodeStatusBuilder transfers(List<SnapshotTransfer> transfers) {
         this.transfers = List.copyOf(transfers);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#id}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#id}. The default is 0. */
     public NodeStatusBuilder storageId(long storageId) {
         this.storageId = storageId;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#bootCount}. The default is 1.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#bootCount}. The default is 1. */
     public NodeStatusBuilder bootCount(long bootCount) {
         this.bootCount = bootCount;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#durablePosition}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#durablePosition}. The default is 0. */
     public NodeStatusBuilder durablePosition(long durablePosition) {
         this.durablePosition = durablePosition;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#disk}. The default is {@link DiskSpace#PLENTY}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#disk}. The default is {@link DiskSpace#PLENTY}. */
     public NodeStatusBuilder disk(DiskSpace disk) {
         this.disk = Objects.requireNonNull(disk, "disk");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#writing}. The default is zero.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#writing}. The default is zero. */
     public NodeStatusBuilder writing(Duration writing) {
         this.writing = Objects.requireNonNull(writing, "writing");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#readsPastCache}. The default is true.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#readsPastCache}. The default is true. */
     public NodeStatusBuilder readsPastCache(boolean readsPastCache) {
         this.readsPastCache = readsPastCache;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#stores}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#stores}. The default is empty. */
     public NodeStatusBuilder stores(List<StoreStatus> stores) {
         this.stores = List.copyOf(stores);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Storage#storeFullReason}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Storage#storeFullReason}. The default is empty. */
     public NodeStatusBuilder storeFullReason(String storeFullReason) {
         this.storeFullReason = Objects.requireNonNull(storeFullReason, "storeFullReason");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#pendingCalls}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#pendingCalls}. The default is 0. */
     public NodeStatusBuilder pendingCalls(int pendingCalls) {
         this.pendingCalls = pendingCalls;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#pendingCallsMax}. The default is taken from {@link Limits#defaults}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#pendingCallsMax}. The default is taken from {@link Limits#defaults}. */
     public NodeStatusBuilder pendingCallsMax(int pendingCallsMax) {
         this.pendingCallsMax = pendingCallsMax;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#pendingBytes}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#pendingBytes}. The default is 0. */
     public NodeStatusBuilder pendingBytes(long pendingBytes) {
         this.pendingBytes = pendingBytes;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#memoryBytes}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#memoryBytes}. The default is 0. */
     public NodeStatusBuilder memoryBytes(long memoryBytes) {
         this.memoryBytes = memoryBytes;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#memoryBytesMax}. The default is taken from {@link Limits#defaults}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#memoryBytesMax}. The default is taken from {@link Limits#defaults}. */
     public NodeStatusBuilder memoryBytesMax(long memoryBytesMax) {
         this.memoryBytesMax = memoryBytesMax;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#sessions}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#sessions}. The default is 0. */
     public NodeStatusBuilder sessions(int sessions) {
         this.sessions = sessions;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#framesDropped}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#framesDropped}. The default is 0. */
     public NodeStatusBuilder framesDropped(long framesDropped) {
         this.framesDropped = framesDropped;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Peers#connected}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Peers#connected}. The default is empty. */
     public NodeStatusBuilder connected(List<Integer> connected) {
         this.connected = List.copyOf(connected);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Peers#roundTrips}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Peers#roundTrips}. The default is empty. */
     public NodeStatusBuilder roundTrips(Map<Integer, Duration> roundTrips) {
         this.roundTrips = Collections.unmodifiableMap(new TreeMap<>(roundTrips));
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Peers#lags}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Peers#lags}. The default is empty. */
     public NodeStatusBuilder lags(Map<Integer, Duration> lags) {
         this.lags = Collections.unmodifiableMap(new TreeMap<>(lags));
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Peers#slowdowns}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Peers#slowdowns}. The default is empty. */
     public NodeStatusBuilder slowdowns(List<Slowdown> slowdowns) {
         this.slowdowns = List.copyOf(slowdowns);
         return this;
@@ -462,7 +310,6 @@ public final class NodeStatusBuilder {
      *
      * @param members the ids of the members, in ascending order
      * @param settled the value of {@link NodeStatus.Members#isSettled}
-     * @return this builder
      */
     public NodeStatusBuilder members(List<Integer> members, boolean settled) {
         this.members = List.copyOf(members);
@@ -470,71 +317,43 @@ public final class NodeStatusBuilder {
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#awaitedFounders}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#awaitedFounders}. The default is empty. */
     public NodeStatusBuilder awaitedFounders(List<Integer> awaitedFounders) {
         this.awaitedFounders = List.copyOf(awaitedFounders);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#version}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#version}. The default is 0. */
     public NodeStatusBuilder version(int version) {
         this.version = version;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#ownVersion}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#ownVersion}. The default is 0. */
     public NodeStatusBuilder ownVersion(int ownVersion) {
         this.ownVersion = ownVersion;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#valueBytes}. The default is 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#valueBytes}. The default is 0. */
     public NodeStatusBuilder valueBytes(int valueBytes) {
         this.valueBytes = valueBytes;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#cluster}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#cluster}. The default is empty. */
     public NodeStatusBuilder cluster(String cluster) {
         this.cluster = Objects.requireNonNull(cluster, "cluster");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#addresses}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#addresses}. The default is empty. */
     public NodeStatusBuilder addresses(Map<Integer, String> addresses) {
         this.addresses = Collections.unmodifiableMap(new TreeMap<>(addresses));
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#origin}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#origin}. The default is empty. */
     public NodeStatusBuilder origin(String origin) {
         this.origin = Objects.requireNonNull(origin, "origin");
         return this;
@@ -544,7 +363,6 @@ public final class NodeStatusBuilder {
      * Sets {@link NodeStatus.Members#joining}.
      *
      * @param joining why the node has not joined its cluster; empty if it has
-     * @return this builder
      */
     public NodeStatusBuilder joining(String joining) {
         this.joining = Objects.requireNonNull(joining, "joining");
@@ -555,59 +373,38 @@ public final class NodeStatusBuilder {
      * Sets {@link NodeStatus.Members#unlisted}.
      *
      * @param unlisted the nodes that the address list does not name
-     * @return this builder
      */
     public NodeStatusBuilder unlisted(List<Integer> unlisted) {
         this.unlisted = List.copyOf(unlisted);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#zones}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#zones}. The default is empty. */
     public NodeStatusBuilder zones(Map<Integer, String> zones) {
         this.zones = Collections.unmodifiableMap(new TreeMap<>(zones));
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Members#phase1} and {@link NodeStatus.Members#phase2}. Both default to 0.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Members#phase1} and {@link NodeStatus.Members#phase2}. Both default to 0. */
     public NodeStatusBuilder quorums(int phase1, int phase2) {
         this.phase1 = phase1;
         this.phase2 = phase2;
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus#security}. The default is {@link SecurityStatus#NONE}.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus#security}. The default is {@link SecurityStatus#NONE}. */
     public NodeStatusBuilder security(SecurityStatus security) {
         this.security = Objects.requireNonNull(security, "security");
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Log#cursors}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Log#cursors}. The default is empty. */
     public NodeStatusBuilder cursors(List<CursorStatus> cursors) {
         this.cursors = List.copyOf(cursors);
         return this;
     }
 
-    /**
-     * Sets {@link NodeStatus.Load#workProblems}. The default is empty.
-     *
-     * @return this builder
-     */
+    /** Sets {@link NodeStatus.Load#workProblems}. The default is empty. */
     public NodeStatusBuilder workProblems(List<String> workProblems) {
         this.workProblems = List.copyOf(workProblems);
         return this;

@@ -154,7 +154,6 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     /**
      * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param freshness the freshness requirement
      * @param query reads the state machine, under the rules of {@link StateReader}
      * @param <T> the type of the result
      * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
@@ -166,7 +165,6 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     /**
      * Reads the state machine.
      *
-     * @param freshness the freshness requirement
      * @param query reads the state machine, under the rules of {@link StateReader}
      * @param deadline the request timeout
      * @param <T> the type of the result
@@ -181,7 +179,6 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     /**
      * Reads state that depends on the log time, like {@link StateReader#readAt}.
      *
-     * @param freshness the freshness requirement
      * @param query receives the state machine and a context, which contains the last applied slot and the log time
      * @param <T> the type of the result
      * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}

@@ -115,7 +115,6 @@ public final class PaxosHost implements AutoCloseable {
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
-     * @return the handle
      * @throws IllegalArgumentException if {@code type} is not one of the objects that the host was started with, or if
      *     the name is invalid. A name is invalid if it is empty, is longer than {@link GroupType#NAME_BYTES_MAX},
      *     contains control characters, or starts or ends with a space
@@ -413,7 +412,6 @@ public final class PaxosHost implements AutoCloseable {
          * @param addresses the {@code host:port} of every machine, in any order
          * @param ownAddress the address of this machine, spelled as in the list. A machine that no list names takes no
          *     part in the bootstrap. It joins and serves, but votes only after it has been running for five minutes
-         * @return this builder
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
         public Builder cluster(String name, List<String> addresses, String ownAddress) {
@@ -429,7 +427,6 @@ public final class PaxosHost implements AutoCloseable {
          * a second, empty cluster. The host still joins a running cluster and replaces a lost member.
          *
          * @param allowBootstrap whether a new cluster may be created
-         * @return this builder
          */
         public Builder allowBootstrap(boolean allowBootstrap) {
             this.allowBootstrap = allowBootstrap;
@@ -443,7 +440,6 @@ public final class PaxosHost implements AutoCloseable {
          *
          * @param file a file of any content. Derive its path from the data directory, as in {@code
          *     directory.resolve("VOLUME")}
-         * @return this builder
          */
         public Builder requireMarker(Path file) {
             this.requireMarker = Objects.requireNonNull(file, "file");
@@ -454,7 +450,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the failure domain of a host that uses {@link #cluster} or {@link #join}. By default it has none.
          *
          * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
-         * @return this builder
          */
         public Builder zone(String zone) {
             this.zone = zone.strip();
@@ -467,7 +462,6 @@ public final class PaxosHost implements AutoCloseable {
          * @param id this host's id, from 1 to 9,999
          * @param membership the initial hosts, without custom quorums. Every initial host must be given the same ids
          *     and addresses. Zones determine where groups are placed, and can be added or changed at any restart
-         * @return this builder
          */
         public Builder member(int id, Membership membership) {
             this.id = id;
@@ -484,7 +478,6 @@ public final class PaxosHost implements AutoCloseable {
          * @param self this host's id, its zone if any, and the address at which peers reach this host. The id must
          *     never have been used by any host; 0 selects the next free id
          * @param seeds at least one {@code host:port} of a running host
-         * @return this builder
          */
         public Builder join(Member self, String... seeds) {
             this.id = self.id();
@@ -503,7 +496,6 @@ public final class PaxosHost implements AutoCloseable {
          * fails to start if its storage contains a group whose type was not added.
          *
          * @param more the types; their names must be distinct
-         * @return this builder
          */
         public Builder types(GroupType<?, ?, ?>... more) {
             types.addAll(List.of(more));
@@ -515,8 +507,6 @@ public final class PaxosHost implements AutoCloseable {
          * leads no group. It takes groups of any type, and needs no {@link #types}. Fewer than half of a group's
          * replicas are placed on witnesses. A host that already has replicas with state machines cannot be restarted as
          * a witness. See {@code docs/guide/witnesses.md}.
-         *
-         * @return this builder
          */
         public Builder witness() {
             this.isWitness = true;
@@ -527,7 +517,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the durable storage that all groups share.
          *
          * @param storage the storage; the host opens and closes it
-         * @return this builder
          */
         public Builder storage(DurableStorage storage) {
             this.storage = Objects.requireNonNull(storage, "storage");
@@ -538,7 +527,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the transport that all groups share.
          *
          * @param transport the transport; the host starts and closes it
-         * @return this builder
          */
         public Builder transport(Transport transport) {
             this.transport = Objects.requireNonNull(transport, "transport");
@@ -549,7 +537,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the address that the host listens on. The default is the address at which peers reach this host.
          *
          * @param bind {@code host:port}
-         * @return this builder
          */
         public Builder bind(String bind) {
             this.bind = Objects.requireNonNull(bind, "bind");
@@ -560,7 +547,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the timeouts and intervals. The default is {@link Timing#defaults}.
          *
          * @param timing the timeouts and intervals; leases are not supported
-         * @return this builder
          */
         public Builder timing(Timing timing) {
             this.timing = Objects.requireNonNull(timing, "timing");
@@ -571,9 +557,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the limits. The default is {@link Limits#defaults}. The limits on pending calls and on memory apply to
          * all groups together. A single group may use at most a quarter of the limit on pending calls. {@code alpha}
          * and {@code ring} apply only to the catalog.
-         *
-         * @param limits the limits
-         * @return this builder
          */
         public Builder limits(Limits limits) {
             this.limits = Objects.requireNonNull(limits, "limits");
@@ -583,9 +566,6 @@ public final class PaxosHost implements AutoCloseable {
         /**
          * Sets how much of the journal is kept, for all groups together. The default is {@link Retention#defaults}.
          * {@code unverifiedSnapshotLogBytes} has no effect, because a host verifies snapshots immediately.
-         *
-         * @param retention the retention policy
-         * @return this builder
          */
         public Builder retention(Retention retention) {
             this.retention = Objects.requireNonNull(retention, "retention");
@@ -596,7 +576,6 @@ public final class PaxosHost implements AutoCloseable {
          * Sets the version of the application, like {@link PaxosNode.Builder#version}. The default is 0.
          *
          * @param version the version, not negative
-         * @return this builder
          */
         public Builder version(int version) {
             this.version = version;
@@ -608,7 +587,6 @@ public final class PaxosHost implements AutoCloseable {
          * already on the host stay there, even if they exceed the maximum.
          *
          * @param groupsMax the maximum, not negative
-         * @return this builder
          */
         public Builder groupsMax(int groupsMax) {
             this.groupsMax = groupsMax;
@@ -624,7 +602,6 @@ public final class PaxosHost implements AutoCloseable {
          * replicas whose state is wrong with {@link PaxosGroup#move}.
          *
          * @param forgetRefusal whether to clear the markers
-         * @return this builder
          */
         public Builder forgetRefusal(boolean forgetRefusal) {
             this.forgetRefusal = forgetRefusal;
@@ -635,9 +612,6 @@ public final class PaxosHost implements AutoCloseable {
          * Adds a listener for the host's events. The listeners share one dedicated thread, and are called in the order
          * in which they were added. A listener that throws does not affect the others. Add a listener that calls {@link
          * System#exit} last.
-         *
-         * @param listener the listener
-         * @return this builder
          */
         public Builder listener(HostListener listener) {
             listeners.add(Objects.requireNonNull(listener, "listener"));

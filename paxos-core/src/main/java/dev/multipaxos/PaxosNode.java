@@ -81,7 +81,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * @param answers the codec for results
      * @param <C> the type of commands
      * @param <R> the type of results
-     * @return a builder
      */
     public static <C, R> Builder<C, R> builder(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers) {
         return new Builder<>(
@@ -98,8 +97,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * little memory and CPU. It needs enough disk space for the log and one snapshot, and fetches that snapshot from
      * the other members. A witness serves no commands or queries, and redirects clients to the leader. A node can be
      * started on the same data directory either as a witness or with a state machine.
-     *
-     * @return a builder
      */
     public static Builder<Void, Void> witness() {
         return new Builder<>(new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
@@ -115,7 +112,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * applied at most once. Concurrent commands may be applied in any order, unless the state machine is an
      * {@link OrderedStateMachine}.
      *
-     * @param command the command
      * @param deadline the timeout of the call
      * @return the result, once this node has applied the command. The future fails immediately with {@link
      *     PaxosException.Overloaded} or {@link PaxosException.DiskFull}, or later with {@link
@@ -422,7 +418,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param addresses the {@code host:port} of every machine, in any order
          * @param ownAddress the address of this machine, spelled as in the list. A machine that no list names takes no
          *     part in the bootstrap. It joins and serves, but votes only after it has been running for five minutes
-         * @return this builder
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
         public Builder<C, R> cluster(String name, List<String> addresses, String ownAddress) {
@@ -438,7 +433,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * a second, empty cluster. The node still joins a running cluster and replaces a lost member.
          *
          * @param allowBootstrap whether a new cluster may be created
-         * @return this builder
          */
         public Builder<C, R> allowBootstrap(boolean allowBootstrap) {
             this.allowBootstrap = allowBootstrap;
@@ -452,7 +446,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *
          * @param file a file of any content. Derive its path from the data directory, as in {@code
          *     directory.resolve("VOLUME")}
-         * @return this builder
          */
         public Builder<C, R> requireMarker(Path file) {
             this.requireMarker = Objects.requireNonNull(file, "file");
@@ -463,7 +456,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets the failure domain of a node that uses {@link #cluster} or {@link #join}. By default it has none.
          *
          * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
-         * @return this builder
          */
         public Builder<C, R> zone(String zone) {
             this.zone = zone.strip();
@@ -477,7 +469,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param id this node's id
          * @param membership the initial members, including this node. Every initial member must be given the same
          *     membership
-         * @return this builder
          */
         public Builder<C, R> member(int id, Membership membership) {
             this.node = id;
@@ -498,7 +489,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param self this node's id, the address at which peers reach the node, and the node's zone if the cluster
          *     uses zones. No other member may ever have had this id
          * @param seeds at least one {@code host:port} of a member; some of the seeds may be unreachable
-         * @return this builder
          */
         public Builder<C, R> join(Member self, String... seeds) {
             Objects.requireNonNull(self, "self");
@@ -520,7 +510,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *
          * @param address the {@code host:port} at which peers reach this node
          * @param seeds at least one {@code host:port} of a member
-         * @return this builder
          */
         public Builder<C, R> join(String address, String... seeds) {
             return join(new Member(0, address), seeds);
@@ -530,7 +519,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets the durable storage for the node's journal and snapshots.
          *
          * @param storage the storage; the node opens and closes it
-         * @return this builder
          */
         public Builder<C, R> storage(DurableStorage storage) {
             this.storage = Objects.requireNonNull(storage, "storage");
@@ -541,7 +529,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets the transport for connections to peers and clients.
          *
          * @param transport the transport; the node starts and closes it
-         * @return this builder
          */
         public Builder<C, R> transport(Transport transport) {
             this.transport = Objects.requireNonNull(transport, "transport");
@@ -552,19 +539,13 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets the timeouts and intervals. The default is {@link Timing#defaults}.
          *
          * @param timing the timeouts and intervals
-         * @return this builder
          */
         public Builder<C, R> timing(Timing timing) {
             this.timing = Objects.requireNonNull(timing, "timing");
             return this;
         }
 
-        /**
-         * Sets the limits on sizes and queues. The default is {@link Limits#defaults}.
-         *
-         * @param limits the limits
-         * @return this builder
-         */
+        /** Sets the limits on sizes and queues. The default is {@link Limits#defaults}. */
         public Builder<C, R> limits(Limits limits) {
             this.limits = Objects.requireNonNull(limits, "limits");
             return this;
@@ -572,9 +553,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
         /**
          * Sets when snapshots are taken and how much of the journal is kept. The default is {@link Retention#defaults}.
-         *
-         * @param retention the retention policy
-         * @return this builder
          */
         public Builder<C, R> retention(Retention retention) {
             this.retention = Objects.requireNonNull(retention, "retention");
@@ -588,7 +566,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * StateMachine.Context#version}. After that, no member can start with an earlier version.
          *
          * @param version the version, not negative
-         * @return this builder
          */
         public Builder<C, R> version(int version) {
             this.version = version;
@@ -602,7 +579,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * member is unavailable, another member leads. No request fails because of the leadership transfer.
          *
          * @param priority any number. For example, give a higher priority to a member that is close to most clients
-         * @return this builder
          */
         public Builder<C, R> priority(int priority) {
             this.priority = priority;
@@ -618,7 +594,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     fast. At all other times a separate thread calls fsync, so that a slow fsync does not delay heartbeats.
          *     Use true only if every fsync takes much less time than the election timeout,
          *     {@link Timing#electionTimeout}. An fsync that takes longer than the timeout causes an election
-         * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
             this.syncsOnLoop = forceOnLoop;
@@ -637,7 +612,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * this directory is correct.
          *
          * @param forgetRefusal whether to clear the marker
-         * @return this builder
          */
         public Builder<C, R> forgetRefusal(boolean forgetRefusal) {
             this.forgetRefusal = forgetRefusal;
@@ -648,9 +622,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Adds a listener for the node's events. The listeners share one dedicated thread, and are called in the order
          * in which they were added. A listener that throws does not affect the others. Add a listener that calls {@link
          * System#exit} last.
-         *
-         * @param listener the listener
-         * @return this builder
          */
         public Builder<C, R> listener(NodeListener listener) {
             listeners.add(Objects.requireNonNull(listener, "listener"));
@@ -662,7 +633,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * node.
          *
          * @param address {@code host:port}; port 0 selects any free port
-         * @return this builder
          */
         public Builder<C, R> bind(String address) {
             this.bind = Objects.requireNonNull(address, "address");
@@ -673,7 +643,6 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets the group id. The default is 1.
          *
          * @param group a positive id, which must be the same on all members
-         * @return this builder
          */
         public Builder<C, R> group(int group) {
             this.group = group;

@@ -18,7 +18,6 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
      * Runs a query with the {@linkplain #defaultDeadline default timeout}.
      *
      * @param consistency the required consistency
-     * @param query the query
      * @return the query's result; see {@link #read(Freshness, Object, Duration)}
      */
     default CompletableFuture<R> read(Consistency consistency, C query) {
@@ -29,7 +28,6 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
      * Runs a query with the given consistency.
      *
      * @param consistency the required consistency
-     * @param query the query
      * @param deadline the timeout of the call
      * @return the query's result; see {@link #read(Freshness, Object, Duration)}
      */
@@ -41,7 +39,6 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
      * Runs a query with the {@linkplain #defaultDeadline default timeout}.
      *
      * @param freshness the required freshness
-     * @param query the query
      * @return the query's result; see {@link #read(Freshness, Object, Duration)}
      */
     default CompletableFuture<R> read(Freshness freshness, C query) {
@@ -74,7 +71,6 @@ public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
      * <p>The member runs the query again after commands that may affect the result ({@link StateMachine#topic}). A
      * watch counts as one pending call on both this client and the member.
      *
-     * @param query the query
      * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
      *     the exception is logged and the listener still receives the next result. A failed query is also logged, and
      *     is retried with increasing backoff

@@ -73,7 +73,6 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      *
      * @param snapshotEveryBytes the growth of the journal between snapshots, in bytes, or 0 for snapshots on demand
      *     only. Note that {@code 4 << 30} overflows to 0; write {@code 4L << 30}
-     * @return the modified copy
      */
     public Retention withSnapshotEveryBytes(long snapshotEveryBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
@@ -83,7 +82,6 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * Sets how much of the journal is retained.
      *
      * @param keepBytes the size, in bytes
-     * @return the modified copy
      */
     public Retention withKeepBytes(long keepBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
@@ -93,7 +91,6 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * Sets the rate at which snapshots are sent.
      *
      * @param transferBytesPerSecond the rate, in bytes per second
-     * @return the modified copy
      */
     public Retention withTransferBytesPerSecond(long transferBytesPerSecond) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
@@ -103,7 +100,6 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * Sets how much additional journal is retained until the node has verified a snapshot by restoring it.
      *
      * @param unprovedBytes the size, in bytes, or 0 to trust every snapshot immediately
-     * @return the modified copy
      */
     public Retention withUnverifiedSnapshotLogBytes(long unprovedBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
@@ -113,7 +109,6 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * Sets the additional bytes of journal that are retained until a snapshot has been restored.
      *
      * @param unprovedBytes the new value
-     * @return the modified copy
      * @deprecated use {@link #withUnverifiedSnapshotLogBytes}
      */
     @Deprecated(since = "0.1")

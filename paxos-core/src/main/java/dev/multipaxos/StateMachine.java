@@ -57,7 +57,6 @@ public interface StateMachine<C, R> {
      * a command cannot be carried out, return a result that reports the error.
      *
      * @param at the command's position in the log
-     * @param command the command
      * @return the result for the caller that proposed the command; may be null if the result codec can encode null. If
      *     the result cannot be encoded, the command is still applied, but the caller does not receive the result
      */

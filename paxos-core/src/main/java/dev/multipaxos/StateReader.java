@@ -55,7 +55,6 @@ public final class StateReader<S> {
     /**
      * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param consistency the consistency level
      * @param query computes the result from the state machine
      * @param <T> the type of the result
      * @return a future as described for {@link #read(Consistency, Function, Duration)}
@@ -85,7 +84,6 @@ public final class StateReader<S> {
     /**
      * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param freshness the freshness requirement
      * @param query computes the result from the state machine
      * @param <T> the type of the result
      * @return a future as described for {@link #read(Consistency, Function, Duration)}
@@ -115,7 +113,6 @@ public final class StateReader<S> {
      * Reads state that depends on the log time, such as whether a lock has expired. The read uses the default timeout
      * {@link Timing#callDeadline}.
      *
-     * @param freshness the freshness requirement
      * @param query computes the result. It receives the state machine and a context, which contains the last applied
      *     slot and the log time
      * @param <T> the type of the result
@@ -130,7 +127,6 @@ public final class StateReader<S> {
     /**
      * Reads a view of a {@link ViewStateMachine}, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param consistency the consistency level
      * @param view opens the view, for example {@code Metadata::view}
      * @param query computes the result from the view
      * @param <V> the type of the view
@@ -145,7 +141,6 @@ public final class StateReader<S> {
     /**
      * Reads a view of a {@link ViewStateMachine}. The query runs on a query thread, so it does not delay commands.
      *
-     * @param freshness the freshness requirement
      * @param view opens the view on the apply thread, for example {@code Metadata::view}
      * @param query computes the result. The view is closed afterwards, so the result must not refer to it
      * @param deadline the request timeout. A query that exceeds it is not interrupted

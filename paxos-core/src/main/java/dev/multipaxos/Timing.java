@@ -85,7 +85,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the tick interval.
      *
      * @param tick the interval
-     * @return the modified copy
      */
     public Timing withTick(Duration tick) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
@@ -95,7 +94,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the heartbeat interval.
      *
      * @param heartbeat the interval
-     * @return the modified copy
      */
     public Timing withHeartbeat(Duration heartbeat) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
@@ -105,7 +103,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the election timeout.
      *
      * @param election the timeout
-     * @return the modified copy
      */
     public Timing withElectionTimeout(Duration election) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
@@ -115,7 +112,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the election timeout.
      *
      * @param election the new value
-     * @return the modified copy
      * @deprecated use {@link #withElectionTimeout}
      */
     @Deprecated(since = "0.1")
@@ -144,7 +140,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the timeout of requests that do not specify one.
      *
      * @param callDeadline the timeout
-     * @return the modified copy
      */
     public Timing withCallDeadline(Duration callDeadline) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
@@ -154,7 +149,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * Sets the lease duration.
      *
      * @param lease the duration, or zero to disable leases
-     * @return the modified copy
      */
     public Timing withLease(Duration lease) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);

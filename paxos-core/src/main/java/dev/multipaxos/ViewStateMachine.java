@@ -26,7 +26,6 @@ public interface ViewStateMachine<C, R, V extends AutoCloseable> extends StateMa
      * read the state only through the view.
      *
      * @param at the slot and the log time of the view
-     * @param query the query
      * @param view the state
      * @return the result
      */

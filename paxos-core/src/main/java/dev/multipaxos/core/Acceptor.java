@@ -30,8 +30,7 @@ final class Acceptor {
 
     private Ballot promised; // This ballot is never lower than the ballot of an entry in the log.
 
-    // The votes cast in this turn (one iteration of the event loop). They are sent together when the turn ends, so the
-    // set is empty between turns.
+    // The votes cast in this turn. They are sent together when the turn ends, so the set is empty between turns.
     private SlotRanges voted = SlotRanges.EMPTY;
     private Ballot votedAt = Ballot.ZERO;
 

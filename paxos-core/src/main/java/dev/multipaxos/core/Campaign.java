@@ -6,9 +6,9 @@ import dev.multipaxos.core.Message.TakeOver;
 import java.util.List;
 
 /**
- * Coordinates the node's Paxos roles (acceptor, proposer and learner) as the node acquires, keeps or gives up
- * leadership. Clock ticks and responses from other nodes trigger these changes. {@link Election} tracks the current
- * phase. This class makes no decision that affects safety. An instance is owned by its {@link Replica}.
+ * Coordinates the node's Paxos roles as the node acquires, keeps or gives up leadership. Clock ticks and responses from
+ * other nodes trigger these changes. {@link Election} tracks the current phase. This class makes no decision that
+ * affects safety. An instance is owned by its {@link Replica}.
  */
 final class Campaign {
 
@@ -172,11 +172,10 @@ final class Campaign {
      * Starts phase 1 once the pre-vote is won. A lagging candidate first spends a limited time fetching the slots that
      * it lacks, since it would have to fetch them as leader anyway.
      *
-     * <p>A node never leads while it is rebuilding its state machine, that is, fetching chosen values that its disk has
-     * lost. Such a node may lack a slot's value even though it is the only node that knows that the slot is chosen. As
-     * leader, it would skip that slot in phase 1, whereas any other leader would query the slot and recover the value.
-     * A non-member never leads either. It still requests pre-votes, because the responses show which slots it has to
-     * fetch.
+     * <p>A node never leads while it is rebuilding its state machine. Such a node may lack a slot's value even though
+     * it is the only node that knows that the slot is chosen. As leader, it would skip that slot in phase 1, whereas
+     * any other leader would query the slot and recover the value. A non-member never leads either. It still requests
+     * pre-votes, because the responses show which slots it has to fetch.
      */
     void prepareIfPreVoted(Effects effects) {
         if (election.phase() == Election.Phase.PRE_VOTING

@@ -8,18 +8,16 @@ import java.util.List;
 /**
  * Fetches missing chosen values, in chunks of limited size, from any member that has them. This class also serves such
  * requests from other nodes ({@code docs/internals/protocol.md} §6). Two ranges of slots may be missing, and they are
- * fetched independently. The first range follows the chosen prefix, which is the gapless run of slots that this node
- * knows to be chosen. The second range exists only while the state machine is being rebuilt. It consists of slots that
- * the disk has lost. These slots are at or below the log's base, the last slot that was evicted from memory, so they
- * are not in memory either.
+ * fetched independently. The first range follows the chosen prefix. The second range exists only while the state
+ * machine is being rebuilt. It consists of slots that the disk has lost. These slots are at or below the log's base, so
+ * they are not in memory either.
  */
 final class CatchUp {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param chosenUpTo for each seat (a node's local index, see {@link Members}), the longest chosen prefix that the
-     *     node has reported
+     * @param chosenUpTo for each member index, the longest chosen prefix that the node has reported
      * @param above the fetch of the slots after the chosen prefix
      * @param lost the fetch of the lost slots that must be applied again
      */
@@ -63,14 +61,14 @@ final class CatchUp {
         return known() - learner.chosenUpTo() > parameters.alpha();
     }
 
-    /** Discards the reports of the member in this seat. */
+    /** Discards the reports of the member at this index. */
     void forget(int memberIndex) {
         chosenUpTo.forget(memberIndex);
         above.forget(memberIndex);
         lost.forget(memberIndex);
     }
 
-    /** Returns the chosen prefix that the member in this seat has reported. */
+    /** Returns the chosen prefix that the member at this index has reported. */
     long knownOf(int memberIndex) {
         return chosenUpTo.of(memberIndex);
     }

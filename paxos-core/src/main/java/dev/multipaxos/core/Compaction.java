@@ -4,17 +4,16 @@ import dev.multipaxos.core.Message.Holds;
 import java.util.List;
 
 /**
- * Evicts slots from memory ({@code docs/internals/protocol.md} §6). A member <i>holds</i> a slot once it has stored the
- * slot durably and applied it. Normally a slot is evicted when all members hold it. If memory is over budget, or this
- * node is far behind, a slot is evicted as soon as this node holds it. Evicted slots remain on disk.
+ * Evicts slots from memory ({@code docs/internals/protocol.md} §6). Normally a slot is evicted when all members hold
+ * it. If memory is over budget, or this node is far behind, a slot is evicted as soon as this node holds it. Evicted
+ * slots remain on disk.
  */
 final class Compaction {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param holds for each seat (a node's local index, see {@link Members}), the prefix of the log that the node has
-     *     reported holding
+     * @param holds for each member index, the prefix of the log that the node has reported holding
      * @param clearedUpTo the prefix that every member holds and this node has applied
      * @param countdown the ticks until this node next reports the prefix that it holds
      * @param owedFrom the last slot before the range that is missing from this node's disk. The slots in that range are
@@ -81,8 +80,9 @@ final class Compaction {
     }
 
     /**
-     * Resumes the reports for a new leader, which may have missed the news that the previous leader cleared a prefix.
-     * Without a report from every member, the new leader would keep that prefix in memory while the group is idle.
+     * Resumes the reports for a new leader, which may have missed the message that the previous leader cleared a
+     * prefix. Without a report from every member, the new leader would keep that prefix in memory while the group is
+     * idle.
      */
     void onNewLeader() {
         owesReport = clearedUpTo > 0;
@@ -127,12 +127,12 @@ final class Compaction {
         holds.raise(members.memberIndexOf(from), message.upTo());
     }
 
-    /** Returns the seats of the members that have reported holding this prefix. */
+    /** Returns the indexes of the members that have reported holding this prefix. */
     long holding(long prefix) {
         return holds.atLeast(prefix);
     }
 
-    /** Discards the reports of the member in this seat. */
+    /** Discards the reports of the member at this index. */
     void forget(int memberIndex) {
         holds.forget(memberIndex);
     }
@@ -170,8 +170,8 @@ final class Compaction {
     }
 
     /**
-     * Handles the news that all members hold the slots up to {@code upTo}. Those slots that this node has applied are
-     * marked as cleared and are evicted.
+     * Handles the message that all members hold the slots up to {@code upTo}. Those slots that this node has applied
+     * are marked as cleared and are evicted.
      */
     void onCleared(long upTo) {
         owesReport &= upTo < clearedUpTo;

@@ -82,7 +82,6 @@ public final class Configuration {
      * Creates a configuration with majority quorums.
      *
      * @param members the node ids, positive and distinct, in any order
-     * @return the configuration
      */
     public static Configuration majority(int... members) {
         return new Configuration(Quorums.majority(members.length), members);

@@ -11,15 +11,12 @@ public interface Effects {
      * message is sent immediately.
      *
      * @param to the receiver; a message to the replica itself is delivered as {@link Input.Received}
-     * @param message the message
      */
     void send(int to, Message message);
 
     /**
      * Appends a record after all earlier records. The record does not have to be made durable until a later {@link
      * Message.Binding} is waiting to be sent.
-     *
-     * @param record the record
      */
     void append(Record record);
 
@@ -27,7 +24,6 @@ public interface Effects {
      * Applies the next chosen slot. Slots arrive in order, without gaps. The driver (the code that runs the replica and
      * implements this interface) later responds with {@link Input.Executed}.
      *
-     * @param slot the slot
      * @param value the chosen value
      */
     void execute(long slot, Value value);
@@ -36,7 +32,6 @@ public interface Effects {
      * Reports that a read may run as soon as the state machine has applied the given slot.
      *
      * @param token identifies the read
-     * @param slot the slot
      */
     void readReady(long token, long slot);
 

@@ -6,7 +6,7 @@ import dev.multipaxos.core.Message.PreVoteReply;
 /**
  * Decides <i>when</i> a node campaigns and when it steps down ({@code docs/internals/protocol.md} §5). Only liveness
  * depends on this class: a bug here can stall the group, but cannot make members choose different values. Timers count
- * down in ticks, and T is the election timeout.
+ * down in ticks.
  */
 final class Election {
 
@@ -25,9 +25,8 @@ final class Election {
      * @param seenRound the highest round seen in any ballot
      * @param attempt the number of campaigns that this node has started since it last heard from a leader
      * @param preVoted the ballot of the current pre-vote, or {@link Ballot#ZERO} in other phases
-     * @param granted the set of nodes that granted the pre-vote, with one bit per seat (a node's local index, see
-     *     {@link Members})
-     * @param heard the seats that the leader has heard from since its last heartbeat
+     * @param granted the set of nodes that granted the pre-vote, with one bit per member index
+     * @param heard the member indexes that the leader has heard from since its last heartbeat
      * @param leaderTimeoutTicks the ticks until this node assumes that the leader has stopped sending; until then, this
      *     node refuses pre-votes
      * @param countdown on a follower or candidate, the ticks until the next campaign; on a leader, the ticks until it
@@ -392,14 +391,12 @@ final class Election {
         }
     }
 
-    /** Returns the seats that the leader has heard from since its last heartbeat. */
+    /** Returns the member indexes that the leader has heard from since its last heartbeat. */
     long heard() {
         return heard;
     }
 
-    /**
-     * Discards the responses of the member in this seat.
-     */
+    /** Discards the responses of the member at this index. */
     void forget(int memberIndex) {
         granted &= ~(1L << memberIndex);
         heard &= ~(1L << memberIndex);

@@ -11,8 +11,7 @@ final class Fetch {
     /**
      * The complete state as an immutable value.
      *
-     * @param target the seat (local index, see {@link Members}) of the member that was asked last, or -1 before the
-     *     first request
+     * @param target the index of the member that was asked last, or -1 before the first request
      * @param requestedFrom the first slot of the last request, or 0 if no slot is missing
      * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
@@ -79,7 +78,7 @@ final class Fetch {
         return true;
     }
 
-    /** Stops waiting for the member in this seat. */
+    /** Stops waiting for the member at this index. */
     void forget(int memberIndex) {
         isPending &= memberIndex != target;
     }

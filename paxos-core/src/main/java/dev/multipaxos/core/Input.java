@@ -11,14 +11,12 @@ public sealed interface Input {
      *
      * @param from the sender
      * @param storage the sender's storage id, which identifies its data directory, or 0 if storage ids are not checked
-     * @param message the message
      */
     record Received(int from, long storage, Message message) implements Input {
         /**
          * Creates the input without a storage id to check.
          *
          * @param from the sender
-         * @param message the message
          */
         public Received(int from, Message message) {
             this(from, 0, message);
@@ -29,7 +27,6 @@ public sealed interface Input {
      * A node has become reachable. The node does not have to be a member yet. The leader keeps the node informed of the
      * log's progress.
      *
-     * @param node the node
      * @param storage the node's storage id
      */
     record Met(int node, long storage) implements Input {}
@@ -57,11 +54,7 @@ public sealed interface Input {
     /** One tick of the clock passed. */
     record Tick() implements Input {}
 
-    /**
-     * The application proposes a value. This input is only allowed while {@link Replica#openSlots} is positive.
-     *
-     * @param value the value
-     */
+    /** The application proposes a value. This input is only allowed while {@link Replica#openSlots} is positive. */
     record Propose(Value value) implements Input {}
 
     /**

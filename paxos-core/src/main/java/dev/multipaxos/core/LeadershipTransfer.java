@@ -85,10 +85,7 @@ final class LeadershipTransfer {
         return true;
     }
 
-    /**
-     * Returns the eligible successors as a set of seats (local node indexes, see {@link Members}). A successor must be
-     * a voter for the next slot.
-     */
+    /** Returns the eligible successors as a set of member indexes. A successor must be a voter for the next slot. */
     private long eligibleSuccessors() {
         long eligibleSuccessors = members.of(learner.chosenUpTo() + 1).mask() & ~members.bit(self);
         for (int node : except) {

@@ -82,9 +82,9 @@ final class Learner {
     }
 
     /**
-     * Handles the watermark (commit index) from the leader of {@code ballot}, which states that the slots up to {@code
-     * upTo} are chosen. This node marks a slot as chosen only if it accepted the slot's value at exactly that ballot.
-     * If the local entry has any other ballot, older or newer, the chosen value is fetched from another member.
+     * Handles the watermark from the leader of {@code ballot}, which states that the slots up to {@code upTo} are
+     * chosen. This node marks a slot as chosen only if it accepted the slot's value at exactly that ballot. If the
+     * local entry has any other ballot, older or newer, the chosen value is fetched from another member.
      */
     void onWatermark(Ballot ballot, long upTo) {
         long last = Math.min(upTo, log.top());
@@ -131,10 +131,7 @@ final class Learner {
         effects.execute(handedOut, value);
     }
 
-    /**
-     * Extends the chosen prefix (the gapless run of chosen slots) as far as possible, and applies each slot once all
-     * earlier slots are applied.
-     */
+    /** Extends the chosen prefix as far as possible, and applies each slot once all earlier slots are applied. */
     void advance(Effects effects) {
         while (chosenUpTo < log.top() && log.isChosen(chosenUpTo + 1)) {
             chosenUpTo++;

@@ -20,14 +20,14 @@ final class Lease {
     /**
      * The complete state as an immutable value. Times are in nanoseconds on this node's clock.
      *
-     * @param now the time of the current turn (iteration of the event loop)
+     * @param now the time of the current turn
      * @param grantMax the maximum duration of a lease that this node may grant
      * @param grantedTo the ballot of the leader to which this node last granted a lease, or {@link Ballot#ZERO} if
      *     there is none
      * @param grantedUntil the end of that lease
      * @param awaitedUntil the end of any leases that this node may have granted before it restarted
-     * @param requestedAt for each seat (a member's local index, see {@link Members}), the send time of the last lease
-     *     request that the member granted to this leader
+     * @param requestedAt for each member index, the send time of the last lease request that the member granted to this
+     *     leader
      */
     record State(
             long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> requestedAt)
@@ -56,8 +56,8 @@ final class Lease {
     }
 
     /**
-     * Sets the time of the current turn (one iteration of the event loop). That time is no earlier than the arrival of
-     * any input of the turn, and no later than the sending of any response to those inputs.
+     * Sets the time of the current turn. That time is no earlier than the arrival of any input of the turn, and no
+     * later than the sending of any response to those inputs.
      */
     void onNow(long nanos) {
         now = Math.max(now, nanos);
@@ -173,7 +173,7 @@ final class Lease {
         return heldUntil;
     }
 
-    /** Discards the grant from the member in this seat. */
+    /** Discards the grant from the member at this index. */
     void forget(int memberIndex) {
         requestedAt.forget(memberIndex);
         cachedVoters = null;

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the voters of each slot, based on the membership changes that have been read from the log so far. This class
- * also assigns each node a local index, called the node's seat ({@code docs/internals/membership.md} §2). A set of
- * nodes is a {@code long} with one bit per seat. The initial members get their seats in ascending order of id. A seat
- * belongs to one node with one data directory, which is identified by a storage id. Before a seat is reassigned, all
- * state that was recorded for its previous node, such as votes and promises, is discarded.
+ * also assigns each node a local index, called its member index ({@code docs/internals/membership.md} §2). A set of
+ * nodes is a {@code long} with one bit per index. The initial members get their indexes in ascending order of id. An
+ * index belongs to one node with one storage id. Before an index is reassigned, all state that was recorded for its
+ * previous node, such as votes and promises, is discarded.
  */
 final class Members {
 
@@ -20,10 +20,10 @@ final class Members {
      *
      * @param register the membership state after the last slot that was read from the log
      * @param readUpTo the last slot that was read
-     * @param nodes the node in each seat
-     * @param storages for each seat, the sender's storage id in the last message that {@link Members#admits} accepted,
-     *     or 0 if there was no such message
-     * @param retentionTicks for each non-member, the ticks until its seat expires unless another message arrives from
+     * @param nodes the node at each member index
+     * @param storages for each member index, the sender's storage id in the last message that {@link Members#admits}
+     *     accepted, or 0 if there was no such message
+     * @param retentionTicks for each non-member, the ticks until its index expires unless another message arrives from
      *     that node
      * @param earlier earlier membership states, which may still be needed for slots that are in memory
      */
@@ -46,8 +46,8 @@ final class Members {
     private final int alpha;
     private final int nonMemberTicks;
     private final IntConsumer forget;
-    private int[] nodes = new int[0]; // Indexed by seat.
-    private long[] storages = new long[0]; // Indexed by seat.
+    private int[] nodes = new int[0]; // Indexed by member index.
+    private long[] storages = new long[0]; // Indexed by member index.
     private final PerMember retentionTicks;
 
     private Register register;
@@ -66,7 +66,7 @@ final class Members {
      * @param ownStorage this node's storage id, or 0 if storage ids are not checked
      * @param register the membership state as of {@code readUpTo}
      * @param readUpTo the last slot that was read
-     * @param forget called with a seat when all reports from that seat must be discarded
+     * @param forget called with a member index when all reports from that index must be discarded
      */
     Members(int self, long ownStorage, Parameters parameters, Register register, long readUpTo, IntConsumer forget) {
         this.self = self;
@@ -114,9 +114,9 @@ final class Members {
         responseTicks = Math.max(0, ticks);
     }
 
-    // ---- seats
+    // ---- member indexes
 
-    /** Returns the seat of a node, or a negative number if it has none. */
+    /** Returns the member index of a node, or a negative number if it has none. */
     int memberIndexOf(int node) {
         for (int index = 0; index < nodes.length; index++) {
             if (nodes[index] == node) {
@@ -126,7 +126,7 @@ final class Members {
         return -1;
     }
 
-    /** Returns the set that contains only the given node, or the empty set if the node has no seat. */
+    /** Returns the set that contains only the given node, or the empty set if the node has no member index. */
     long bit(int node) {
         int index = memberIndexOf(node);
         return index < 0 ? 0 : 1L << index;
@@ -136,12 +136,14 @@ final class Members {
         return nodes[index];
     }
 
-    /** Returns the number of seats. */
+    /** Returns the number of member indexes. */
     int indexCount() {
         return nodes.length;
     }
 
-    /** Returns the seat of a node, and assigns a seat if necessary. Throws an exception if no seat is available. */
+    /**
+     * Returns the member index of a node, and assigns one if necessary. Throws an exception if no index is available.
+     */
     private int requireIndex(int node) {
         int index = assignIndex(node, nonMemberTicks);
         if (index < 0) {
@@ -152,9 +154,9 @@ final class Members {
     }
 
     /**
-     * Returns the seat of a node, assigning one if necessary. A non-member's seat expires when that node stops sending
-     * messages. If all seats are taken, this method reuses a seat that expires within the given number of ticks.
-     * Returns a negative number if there is no such seat.
+     * Returns the member index of a node, assigning one if necessary. A non-member's index expires when that node stops
+     * sending messages. If all indexes are taken, this method reuses one that expires within the given number of ticks.
+     * Returns a negative number if there is no such index.
      */
     private int assignIndex(int node, int ticks) {
         int index = memberIndexOf(node);
@@ -236,8 +238,8 @@ final class Members {
     }
 
     /**
-     * Returns the seats of the nodes to which a leader reports the log's progress. From these reports, the nodes know
-     * which slots to fetch.
+     * Returns the member indexes of the nodes to which a leader reports the log's progress. From these reports, the
+     * nodes know which slots to fetch.
      */
     long audience() {
         return needed() | recentNonMembers();
@@ -301,8 +303,8 @@ final class Members {
     }
 
     /**
-     * Returns the seats of the current voters. Until a membership change is complete, the result also includes the
-     * former voters. This node retains any data that these voters may still need.
+     * Returns the member indexes of the current voters. Until a membership change is complete, the result also includes
+     * the former voters. This node retains any data that these voters may still need.
      */
     long needed() {
         return former.mask() | present.mask();

@@ -230,10 +230,8 @@ public sealed interface Message {
     /**
      * An acceptor's report of one slot.
      *
-     * @param slot the slot
      * @param ballot the ballot at which the value was accepted, or {@link Ballot#ZERO} if the sender learned the chosen
      *     value without voting for it
-     * @param value the value
      * @param chosen whether the sender knows that the value is chosen
      */
     record Entry(long slot, Ballot ballot, Value value, boolean chosen) {}
@@ -252,7 +250,6 @@ public sealed interface Message {
      * Asks the receiver to vote for a value in a slot (phase 2a).
      *
      * @param ballot the leader's ballot
-     * @param slot the slot
      * @param value the value that is proposed in the slot
      * @param chosenUpTo the leader's chosen prefix
      */
@@ -401,7 +398,6 @@ public sealed interface Message {
          * Creates the last or only part of a response.
          *
          * @param fromSlot the slot of the first value
-         * @param values the values
          * @param chosenUpTo the sender's chosen prefix
          */
         public CatchUpReply(long fromSlot, List<Value> values, long chosenUpTo) {

@@ -134,7 +134,6 @@ public record Parameters(
      *
      * @param leaseNanos the lease duration that a leader requests, or 0 to request none
      * @param leaseUseNanos how long a leader relies on a lease
-     * @return the modified copy
      */
     public Parameters withLease(long leaseNanos, long leaseUseNanos) {
         return new Parameters(
@@ -155,7 +154,6 @@ public record Parameters(
      * Sets how far the election timeout can grow.
      *
      * @param electionGrowthMax the maximum factor
-     * @return the modified copy
      */
     public Parameters withElectionGrowthMax(int electionGrowthMax) {
         return new Parameters(

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Stores one number per seat (a node's local index, see {@link Members}). A seat whose number was never set has a
- * default value. Seats may be added at any time.
+ * Stores one number per member index. An index whose number was never set has a default value. Indexes may be added at
+ * any time.
  */
 final class PerMember {
 
@@ -22,7 +22,7 @@ final class PerMember {
         return index < numbers.length ? numbers[index] : defaultValue;
     }
 
-    /** Sets the seat's number, but only if the new number is higher than the current number. */
+    /** Sets the member index's number, but only if the new number is higher than the current number. */
     void raise(int index, long number) {
         if (number > of(index)) {
             set(index, number);
@@ -48,7 +48,7 @@ final class PerMember {
         Arrays.fill(numbers, defaultValue);
     }
 
-    /** Returns the highest number of any seat. */
+    /** Returns the highest number of any member index. */
     long max() {
         long max = defaultValue;
         for (long number : numbers) {
@@ -57,7 +57,7 @@ final class PerMember {
         return max;
     }
 
-    /** Returns the lowest number in a non-empty set of seats. */
+    /** Returns the lowest number in a non-empty set of member indexes. */
     long min(long mask) {
         long min = Long.MAX_VALUE;
         for (long left = mask; left != 0; left &= left - 1) {
@@ -66,7 +66,7 @@ final class PerMember {
         return min;
     }
 
-    /** Returns the set of seats whose number is at least {@code number}. */
+    /** Returns the set of member indexes whose number is at least {@code number}. */
     long atLeast(long number) {
         long mask = 0;
         for (int index = 0; index < numbers.length; index++) {

@@ -22,12 +22,11 @@ final class Proposer {
      * @param ballot the ballot, or {@link Ballot#ZERO} when idle
      * @param recovery the acceptors' phase-1 responses, or null when idle
      * @param slotIn the next unused slot
-     * @param votes for each pending (not yet chosen) slot, the set of nodes that have voted, with one bit per seat (a
-     *     node's local index, see {@link Members}). The list runs from the first slot that is not chosen to the last
-     *     slot in memory
+     * @param votes for each pending slot, the set of nodes that have voted, with one bit per member index. The list
+     *     runs from the first slot that is not chosen to the last slot in memory
      * @param resendBelow the value of {@code slotIn} at the last retransmission. Only slots below it have waited long
      *     enough to be resent
-     * @param announcedUpTo the highest watermark (commit index) that was sent to all members at this ballot
+     * @param announcedUpTo the highest watermark that was sent to all members at this ballot
      * @param releases the ballot that the previous leader gave up when it transferred leadership to this node
      */
     record State(
@@ -43,9 +42,9 @@ final class Proposer {
     }
 
     /**
-     * Data in flight (proposed but not yet chosen) occupies the queues of sockets, receivers and disks. A few megabytes
-     * are enough to keep all of them busy. More data only lengthens the queues until they overflow. Further proposals
-     * therefore wait while this number of bytes is in flight, even if the memory limit would allow them.
+     * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes are enough to keep all of
+     * them busy. More data only lengthens the queues until they overflow. Further proposals therefore wait while this
+     * number of bytes is in flight, even if the memory limit would allow them.
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
@@ -71,7 +70,7 @@ final class Proposer {
     private long resendBelow;
     private long bytesInFlight; // The payload of the slots that are pending at this ballot.
     private long announcedUpTo; // The highest watermark sent to all members at this ballot.
-    private long invited; // The seats of the nodes that are to become members.
+    private long invited; // The member indexes of the nodes that are to become members.
     // The ballot that the previous leader gave up when it transferred leadership to this node.
     private Ballot releases = Ballot.ZERO;
     private boolean closed; // If true, no new values are proposed.
@@ -114,8 +113,9 @@ final class Proposer {
     }
 
     /**
-     * Returns the seats of the nodes that receive proposals: all current and prospective voters, and this node. This
-     * node is included even if it was removed from the membership, because the local acceptor stores the proposals.
+     * Returns the member indexes of the nodes that receive proposals: all current and prospective voters, and this
+     * node. This node is included even if it was removed from the membership, because the local acceptor stores the
+     * proposals.
      */
     private long audience() {
         return members.needed() | invited | members.bit(self);
@@ -208,7 +208,7 @@ final class Proposer {
         return merging != null && members.of(learner.chosenUpTo() + 1).isPhase1Quorum(merging.complete());
     }
 
-    /** Returns the seats of the nodes whose promises have arrived completely. */
+    /** Returns the member indexes of the nodes whose promises have arrived completely. */
     long responded() {
         return recovery == null ? 0 : recovery.complete();
     }
@@ -387,7 +387,7 @@ final class Proposer {
         resendBelow = slotIn;
     }
 
-    /** Discards the promises and votes of the member in this seat. */
+    /** Discards the promises and votes of the member at this index. */
     void forget(int memberIndex) {
         if (recovery != null) {
             recovery.forget(memberIndex);
@@ -449,8 +449,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the seats of the nodes whose votes were counted for this node's proposal in the slot. The result is used
-     * for diagnostics. Counting stops once the value is chosen.
+     * Returns the member indexes of the nodes whose votes were counted for this node's proposal in the slot. The result
+     * is used for diagnostics. Counting stops once the value is chosen.
      */
     long counted(long slot) {
         return !isIdle() && log.isVotedAt(slot, ballot) ? votes[at(slot)] : 0;

@@ -30,9 +30,9 @@ final class QuorumReads {
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens (identifiers from the caller) of the reads that the round serves
-     * @param voters the voters that were queried. When the round began, they were the voters of the next slot to execute
-     *     on this node
-     * @param responded the members that have responded, with one bit per seat (a node's index in {@link Members})
+     * @param voters the voters that were queried. When the round began, they were the voters of the next slot to
+     *     execute on this node
+     * @param responded the members that have responded, with one bit per member index
      * @param upTo the highest slot that any member has reported in this round; the reads run after this slot
      * @param ticks the ticks left until the round times out
      */
@@ -174,7 +174,7 @@ final class QuorumReads {
         }
     }
 
-    /** Discards the responses from the node in the given seat. */
+    /** Discards the responses from the node at the given index. */
     void forget(int memberIndex) {
         pending.replaceAll(round -> round.without(1L << memberIndex));
     }

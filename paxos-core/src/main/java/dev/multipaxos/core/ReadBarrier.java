@@ -7,10 +7,9 @@ import java.util.List;
 
 /**
  * Serves linearizable reads by confirming leadership ({@code docs/internals/protocol.md} §9). The leader first records
- * the end of its chosen prefix (its commit index). <i>Then</i> each member of a phase-2 quorum confirms that it has
- * promised no ballot higher than the leader's. This exchange is called a round. One round serves all reads that are
- * waiting when the round begins, and several rounds can be in flight. A response to a round also confirms all earlier
- * rounds.
+ * the end of its chosen prefix. <i>Then</i> each member of a phase-2 quorum confirms that it has promised no ballot
+ * higher than the leader's. This exchange is called a round. One round serves all reads that are waiting when the round
+ * begins, and several rounds can be in flight. A response to a round also confirms all earlier rounds.
  */
 final class ReadBarrier {
 
@@ -37,8 +36,8 @@ final class ReadBarrier {
      * @param waiting the reads that arrived since the last round began
      * @param pending the rounds in flight, oldest first
      * @param lastRound the number of the last round at this ballot
-     * @param confirmed for each seat (a node's index in {@link Members}), the last round that the node confirmed; 0 if
-     *     the node confirmed none of the rounds in flight
+     * @param confirmed for each member index, the last round that the node confirmed; 0 if the node confirmed none of
+     *     the rounds in flight
      */
     record State(List<Long> waiting, List<Round> pending, long lastRound, List<Long> confirmed)
             implements ReplicaState.Part {}
@@ -106,7 +105,7 @@ final class ReadBarrier {
         }
     }
 
-    /** Discards the confirmations from the node in the given seat. */
+    /** Discards the confirmations from the node at the given index. */
     void forget(int memberIndex) {
         confirmed.forget(memberIndex);
     }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's part in a membership change ({@code docs/internals/membership.md} §3). The leader proposes a requested
  * change as soon as the new members can take over, and then fills slots with no-ops until the change takes effect. Once
- * the former members are no longer needed, the leader records that fact in the log. This last step is called settling
- * the change. A new leader resumes where its predecessor stopped. Each instance is owned by a {@link Replica}.
+ * the former members are no longer needed, the leader records that fact in the log, which settles the change. A new
+ * leader resumes where its predecessor stopped. Each instance is owned by a {@link Replica}.
  */
 final class Reconfiguration {
 
@@ -19,8 +19,8 @@ final class Reconfiguration {
      * @param proposedIn the slot in which the change was proposed at this ballot, or 0
      * @param settledIn the slot in which this leader, at its current ballot, proposed to settle the last change; 0 if
      *     it has not done so
-     * @param responseTicks for each seat (a node's index in {@link Members}), the number of ticks until the node's last
-     *     response no longer counts as recent
+     * @param responseTicks for each member index, the number of ticks until the node's last response no longer counts
+     *     as recent
      */
     record State(
             Value.@Nullable Reconfigure wanted,
@@ -134,9 +134,7 @@ final class Reconfiguration {
         return !members.latest().isPhase1Quorum(responded) || (wanted != null && awaited(wanted) != null);
     }
 
-    /**
-     * Proposes the next step of the change, after the commands of this turn (event loop iteration) have been proposed.
-     */
+    /** Proposes the next step of the change, after the commands of this turn have been proposed. */
     void endTurn(Effects effects) {
         if (!members.register().isSettled()) {
             settle(effects);
@@ -180,7 +178,10 @@ final class Reconfiguration {
         }
     }
 
-    /** Returns the seats of the new configuration's voters. A node that has never been heard from has no seat. */
+    /**
+     * Returns the member indexes of the new configuration's voters. A node that has never been heard from has no member
+     * index.
+     */
     private long maskOf(Value.Reconfigure change) {
         long mask = 0;
         for (Voter voter : change.members().voters()) {

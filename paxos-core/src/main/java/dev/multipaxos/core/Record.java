@@ -18,7 +18,6 @@ public sealed interface Record {
     /**
      * A vote. It also counts as a promise for the same ballot.
      *
-     * @param slot the slot
      * @param ballot the ballot of the vote
      * @param value the value voted for
      */
@@ -27,7 +26,6 @@ public sealed interface Record {
     /**
      * A chosen value that was learned from other nodes. It never counts as a vote.
      *
-     * @param slot the slot
      * @param value the chosen value
      */
     record Chosen(long slot, Value value) implements Record {}
@@ -50,7 +48,7 @@ public sealed interface Record {
      */
     record Installed(long slot, SlotRanges intact) implements Record {
         /**
-         * Creates a record that vouches for no covered slot.
+         * Creates a record in which no covered slot is intact.
          *
          * @param slot the last slot of the snapshot
          */

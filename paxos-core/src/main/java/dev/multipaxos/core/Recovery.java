@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Merges the acceptors' promises for one ballot, slot by slot. The result is kept separately from the log ({@code
  * docs/internals/protocol.md} §5). An instance exists for as long as its ballot is in use, so late responses are merged
- * too. Each acceptor is identified by its seat, which is its index in {@link Members}.
+ * too. Each acceptor is identified by its member index.
  */
 final class Recovery {
 
@@ -19,9 +19,9 @@ final class Recovery {
      * The complete state, as a value.
      *
      * @param fromSlot the first requested slot
-     * @param covered for each seat, the slots that its responses covered
-     * @param chosenUpTo for each seat, the chosen prefix that it reported
-     * @param unknown for each seat, the slots whose records it has lost
+     * @param covered for each member index, the slots that its responses covered
+     * @param chosenUpTo for each member index, the chosen prefix that it reported
+     * @param unknown for each member index, the slots whose records it has lost
      * @param merged the entry with the highest ballot in each slot, in slot order
      * @param top the highest slot that any acceptor reported
      */
@@ -34,12 +34,12 @@ final class Recovery {
             long top) {}
 
     private final long fromSlot;
-    private SlotRanges[] covered; // This array and the following arrays are indexed by seat.
+    private SlotRanges[] covered; // This array and the following arrays are indexed by member index.
     private long[] chosenUpTo;
     private UnknownSlots[] unknown;
     private SlotRanges[] reportedSlots; // The slots in "covered" or "unknown".
     private final TreeMap<Long, Entry> merged = new TreeMap<>();
-    private long complete; // The seats whose response has no gap.
+    private long complete; // The member indexes whose response has no gap.
     private long top;
 
     Recovery(int indexCount, long fromSlot) {
@@ -66,8 +66,8 @@ final class Recovery {
     }
 
     /**
-     * Discards the responses from a seat. Entries that were already merged are kept, because each entry is a value that
-     * was really proposed, no matter which node reported it.
+     * Discards the responses from the node at a member index. Entries that were already merged are kept, because each
+     * entry is a value that was really proposed, no matter which node reported it.
      */
     void forget(int index) {
         if (index < covered.length) {
@@ -109,7 +109,7 @@ final class Recovery {
     }
 
     /**
-     * Merges one chunk of a promise from a seat. Duplicates and reordering are harmless.
+     * Merges one chunk of a promise from the node at a member index. Duplicates and reordering are harmless.
      *
      * @return whether the chunk covered new slots
      */
@@ -155,7 +155,7 @@ final class Recovery {
         return one.ballot().isBelow(other.ballot()) ? other : one;
     }
 
-    /** Returns the first slot that is missing from a seat's incomplete response. */
+    /** Returns the first slot that is missing from a node's incomplete response. */
     long resumeAt(int index) {
         if (index >= reportedSlots.length) {
             return fromSlot;
@@ -165,7 +165,7 @@ final class Recovery {
     }
 
     /**
-     * Returns the first slot that a seat's response must cover. Slots in the seat's chosen prefix do not count as a
+     * Returns the first slot that a node's response must cover. Slots in the node's chosen prefix do not count as a
      * gap.
      */
     private long firstOpen(int index) {
@@ -183,8 +183,8 @@ final class Recovery {
     }
 
     /**
-     * Returns the seats whose response has no gap. {@link #decides} determines which of these seats count toward the
-     * quorum for a given slot.
+     * Returns the member indexes whose response has no gap. {@link #decides} determines which of these indexes count
+     * toward the quorum for a given slot.
      */
     long complete() {
         return complete;

@@ -23,12 +23,7 @@ public record Register(
     /** The maximum number of changes whose ids are remembered. */
     public static final int CHANGES_MAX = 64;
 
-    /**
-     * A change that took effect.
-     *
-     * @param id its id
-     * @param slot its slot
-     */
+    /** A change that took effect. */
     public record Change(long id, long slot) {}
 
     /** Makes an immutable copy of the list of changes. */
@@ -36,12 +31,7 @@ public record Register(
         changes = List.copyOf(changes);
     }
 
-    /**
-     * Returns the membership state of an empty log.
-     *
-     * @param initialMembers the initial members
-     * @return the register
-     */
+    /** Returns the membership state of an empty log. */
     public static Register founded(Configuration initialMembers) {
         return new Register(0, null, initialMembers, withAll(SlotRanges.EMPTY, initialMembers), List.of());
     }
@@ -63,9 +53,7 @@ public record Register(
      * Returns the configuration that votes on a slot. The slot must come after the prefix of the log from which this
      * state was computed.
      *
-     * @param slot the slot
      * @param alpha the pipeline window, in slots
-     * @return the configuration
      */
     public Configuration at(long slot, int alpha) {
         return former != null && slot < version + alpha ? former : members;
@@ -178,7 +166,6 @@ public record Register(
      * Applies the next value of the log.
      *
      * @param slot the slot of the value
-     * @param value the value
      * @return the resulting membership state
      */
     public Register after(long slot, Value value) {
@@ -199,7 +186,6 @@ public record Register(
      * Explains why a change would have no effect if it were the next value. All nodes find the same reason in the same
      * slot.
      *
-     * @param change the change
      * @return the reason, worded to complete a sentence that begins with "the change"; null if the change would take
      *     effect
      */

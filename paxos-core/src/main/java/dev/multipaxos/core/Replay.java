@@ -19,7 +19,6 @@ public final class Replay {
         /**
          * Executes a slot.
          *
-         * @param slot the slot
          * @param value the chosen value
          */
         void execute(long slot, Value value);
@@ -77,7 +76,6 @@ public final class Replay {
     /**
      * Replays the next record.
      *
-     * @param record the record
      * @throws InvariantViolation if it contradicts earlier records
      */
     public void record(Record record) {

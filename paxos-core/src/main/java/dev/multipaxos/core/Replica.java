@@ -47,7 +47,7 @@ public final class Replica {
     private final Campaign campaign;
     private final Message.Handler receiver = new Receiver();
 
-    // See Input.Defer. This is a setting of the driver (the code that runs the replica), so it is not part of state().
+    // See Input.Defer. This is a setting of the driver, so it is not part of state().
     private boolean defers;
 
     /**
@@ -116,8 +116,8 @@ public final class Replica {
     }
 
     /**
-     * Resets the state kept for a seat (a node's index in {@link Members}). This is needed when the seat is reassigned
-     * to another node, or to the same node with a different storage id.
+     * Resets the state kept for a member index. This is needed when the index is reassigned to another node, or to the
+     * same node with a different storage id.
      */
     private void forget(int memberIndex) {
         proposer.forget(memberIndex);
@@ -217,7 +217,6 @@ public final class Replica {
      * Handles one input and ends the turn. A turn is a group of inputs that are handled before one flush to disk and
      * network.
      *
-     * @param input the input
      * @param effects receives the resulting effects
      */
     public void step(Input input, Effects effects) {
@@ -228,7 +227,6 @@ public final class Replica {
     /**
      * Handles one of the inputs of a turn. Call {@link #endTurn} after the last one.
      *
-     * @param input the input
      * @param effects receives the resulting effects
      * @throws IllegalStateException if the input is a {@link Input.Propose} and {@link #openSlots} is 0
      * @throws InvariantViolation if the input reveals a violated invariant
@@ -761,7 +759,6 @@ public final class Replica {
     /**
      * Checks whether the disk has lost the records of a slot. This node may have voted in such a slot.
      *
-     * @param slot the slot
      * @return whether the slot's content is unknown
      */
     public boolean isUnknown(long slot) {
@@ -800,7 +797,6 @@ public final class Replica {
     /**
      * Returns the state of a slot.
      *
-     * @param slot the slot
      * @return its state on this replica
      */
     public SlotState slotState(long slot) {
@@ -816,7 +812,6 @@ public final class Replica {
     /**
      * Returns the value in a slot.
      *
-     * @param slot the slot
      * @return the accepted or chosen value, or null if the slot is empty or not in memory
      */
     public @Nullable Value value(long slot) {
@@ -826,7 +821,6 @@ public final class Replica {
     /**
      * Returns the ballot of this node's vote in a slot.
      *
-     * @param slot the slot
      * @return the ballot at which this node accepted the value, or {@link Ballot#ZERO}
      */
     public Ballot acceptedAt(long slot) {
@@ -836,7 +830,6 @@ public final class Replica {
     /**
      * Returns the votes that this leader has counted in a slot.
      *
-     * @param slot the slot
      * @return a bit mask with one bit for each node that voted; 0 once the slot is chosen. The bits are assigned first
      *     to the initial members in ascending id order, and then to other nodes in order of appearance
      */
@@ -848,7 +841,6 @@ public final class Replica {
      * Returns the nodes that voted for this node's proposal in a slot. This information is available only while the
      * slot is in memory.
      *
-     * @param slot the slot
      * @return the ids of the nodes whose votes were counted, ascending; counting stops when the value is chosen
      */
     public List<Integer> voters(long slot) {

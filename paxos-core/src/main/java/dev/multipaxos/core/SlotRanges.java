@@ -20,7 +20,6 @@ public final class SlotRanges {
      *
      * @param first the first slot
      * @param last the last slot, not below the first
-     * @return the set
      */
     public static SlotRanges of(long first, long last) {
         if (last < first) {
@@ -35,7 +34,6 @@ public final class SlotRanges {
      *
      * @param bounds the first and last slot of each range. The ranges must be in ascending order, with gaps between
      *     them. The set takes ownership of the array
-     * @return the set
      */
     public static SlotRanges ofBounds(long... bounds) {
         if (bounds.length % 2 != 0) {

@@ -3,12 +3,12 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * The voters for a range of slots. Each voter is identified by its seat, which is its index in {@link Members}. Votes
- * from nodes outside this set do not count.
+ * The voters for a range of slots. Each voter is identified by its member index. Votes from nodes outside this set do
+ * not count.
  *
  * @param mask one bit per voter
  * @param quorums the quorum sizes, in members or in zones
- * @param zones the seats of each zone; empty if quorums count individual members
+ * @param zones the member indexes of each zone; empty if quorums count individual members
  */
 record VoterSet(long mask, Quorums quorums, List<Long> zones) {
 

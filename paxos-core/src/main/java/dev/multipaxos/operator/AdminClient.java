@@ -67,8 +67,7 @@ record AdminClient(
     }
 
     /**
-     * {@return a copy that sends its requests to the named group of a host cluster} A null name selects the catalog,
-     * which is the group of all hosts.
+     * {@return a copy that sends its requests to the named group of a host cluster} A null name selects the catalog.
      */
     AdminClient forGroup(@Nullable String other) {
         return new AdminClient(transport, hosts, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);

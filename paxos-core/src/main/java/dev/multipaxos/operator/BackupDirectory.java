@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A directory that holds backups, and log files with the slots between the backups. In {@code backup-SLOT.paxos}, SLOT
  * is the last slot of the backup. In {@code log-SLOT.paxos}, SLOT is the first slot of the file. {@code PROGRESS}
  * contains a {@link BackupProgress}. Log files may overlap, and after a crash a log file may end in the middle of a
- * part (a checksummed block of the file).
+ * part.
  */
 record BackupDirectory(Path place) {
     private static final String EXTENSION = ".paxos";

@@ -27,7 +27,6 @@ public final class BackupOptions {
      * Encrypts the backup with AES-256-GCM.
      *
      * @param with the encryption keys
-     * @return the modified copy
      */
     public BackupOptions withKeys(BackupKeys with) {
         return new BackupOptions(with, allowsStale, isConsistent, progress);
@@ -39,7 +38,6 @@ public final class BackupOptions {
      *
      * @param allowed if true, the member with the highest applied slot is copied and the backup is marked as stale; if
      *     false, the backup fails
-     * @return the modified copy
      */
     public BackupOptions withStaleAllowed(boolean allowed) {
         return new BackupOptions(keys, allowed, isConsistent, progress);
@@ -52,7 +50,6 @@ public final class BackupOptions {
      * single group.
      *
      * @param wanted if false, each group is copied at a slightly different moment
-     * @return the modified copy
      */
     public BackupOptions withConsistentGroups(boolean wanted) {
         return new BackupOptions(keys, allowsStale, wanted, progress);
@@ -63,7 +60,6 @@ public final class BackupOptions {
      *
      * @param listener receives a line of text for people, such as "copied 120 of 4096 MiB from db3:7001". It is called
      *     often, on the thread that copies, which waits for it
-     * @return the modified copy
      */
     public BackupOptions withProgress(Consumer<String> listener) {
         return new BackupOptions(keys, allowsStale, isConsistent, listener);

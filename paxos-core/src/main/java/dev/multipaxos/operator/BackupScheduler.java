@@ -11,10 +11,10 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the full backups for a directory into which {@link ContinuousBackup} continuously copies the log. Periodic backups run
- * on a separate thread, so that the log is still copied during a backup. A backup can take a long time. If copying
- * paused meanwhile, the members could trim slots that have not been copied yet. An instance is owned by the thread of
- * the {@code ContinuousBackup}.
+ * Takes the full backups for a directory into which {@link ContinuousBackup} continuously copies the log. Periodic
+ * backups run on a separate thread, so that the log is still copied during a backup. A backup can take a long time. If
+ * copying paused meanwhile, the members could trim slots that have not been copied yet. An instance is owned by the
+ * thread of the {@code ContinuousBackup}.
  */
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 
 /**
- * A copy of a cluster's catalog (the group that lists all other groups) that runs outside the cluster. It restores the
- * catalog's snapshot and then executes the catalog's log. Owned by one thread.
+ * A copy of a cluster's catalog that runs outside the cluster. It restores the catalog's snapshot and then executes the
+ * catalog's log. Owned by one thread.
  */
 final class CatalogReplica implements RestoreSource.Visitor {
     private static final int ANY = Integer.MAX_VALUE;

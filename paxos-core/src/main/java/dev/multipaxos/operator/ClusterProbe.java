@@ -132,10 +132,7 @@ final class ClusterProbe {
         return requests.forCluster(cluster);
     }
 
-    /**
-     * {@return whether the last survey found the catalog of a cluster of hosts, which is the group that lists all other
-     * groups}
-     */
+    /** {@return whether the last survey found the catalog of a cluster of hosts} */
     boolean isCatalog() {
         return isCatalog;
     }

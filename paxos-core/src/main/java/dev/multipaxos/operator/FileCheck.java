@@ -12,12 +12,11 @@ import org.jspecify.annotations.Nullable;
  * The result of reading one file of a backup completely. Without keys, the checksums of an encrypted file are verified,
  * but the file is not authenticated.
  *
- * @param file the file
  * @param header the file's header; null if it cannot be read
  * @param lastSlot the slot of a backup, or the last readable slot of a log; 0 if there is none
  * @param problem a description of the problem, including the file name; empty if the file is intact
- * @param isCut whether a log file ends in the middle of a part (a checksummed block). This happens while the part is
- *     being written, or after a crash
+ * @param isCut whether a log file ends in the middle of a part. This happens while the part is being written, or after
+ *     a crash
  */
 record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String problem, boolean isCut) {
 

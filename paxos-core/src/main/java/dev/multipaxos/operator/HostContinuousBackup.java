@@ -19,10 +19,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the backup directory of a host cluster up to date, as {@link ContinuousBackup} does for nodes. The directory has the
- * same files, but each slot in its log files is a batch of {@link BackupEntry entries} from many groups. The copy works
- * in rounds, each of which fetches the new slots of all groups. The batches are numbered, and a full backup gets the
- * number of the last batch that was written before the backup began. Owned by one thread.
+ * Keeps the backup directory of a host cluster up to date, as {@link ContinuousBackup} does for nodes. The directory
+ * has the same files, but each slot in its log files is a batch of {@link BackupEntry entries} from many groups. The
+ * copy works in rounds, each of which fetches the new slots of all groups. The batches are numbered, and a full backup
+ * gets the number of the last batch that was written before the backup began. Owned by one thread.
  */
 final class HostContinuousBackup {
     private static final long ROUND_MILLIS = 500;

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the groups of a cluster of hosts, and turns them into a sequence of {@link BackupEntry entries}. Both a full
  * backup and a continuous backup use this class. To learn which groups exist, it copies and executes the log of the
- * catalog (the replicated list of groups). Owned by one thread.
+ * catalog. Owned by one thread.
  */
 final class HostCopier {
     /** The maximum number of requests for data in flight. It bounds the memory that the responses need. */

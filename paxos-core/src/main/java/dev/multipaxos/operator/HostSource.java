@@ -48,10 +48,7 @@ interface HostSource extends Closeable {
     /** {@return the catalog's slot, log time, feature levels and membership} */
     SnapshotPart.Header catalog();
 
-    /**
-     * {@return the highest number that the old cluster is known to have given to a group or a placement (a group's
-     * replica on one host)}
-     */
+    /** {@return the highest number that the old cluster is known to have given to a group or a placement} */
     int lastNumber();
 
     /** {@return the hosts that have announced themselves to the old catalog} */

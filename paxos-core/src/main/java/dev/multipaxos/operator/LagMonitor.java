@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures how far a {@link ContinuousBackup} lags, and reports stalls. If a member sends no slots, either the cluster is idle
- * or the member is stuck. The copy is therefore considered up to date only when it reaches a slot that a quorum has
- * confirmed as the end of the log. An instance is owned by the thread of the copy.
+ * Measures how far a {@link ContinuousBackup} lags, and reports stalls. If a member sends no slots, either the cluster
+ * is idle or the member is stuck. The copy is therefore considered up to date only when it reaches a slot that a quorum
+ * has confirmed as the end of the log. An instance is owned by the thread of the copy.
  */
 final class LagMonitor {
     private static final long STATUS_NANOS = 1_000_000_000L;

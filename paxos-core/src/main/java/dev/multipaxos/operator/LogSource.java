@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the member from which a {@link ContinuousBackup} reads. Another member is selected when the current member fails,
- * stops advancing, or cannot keep up with the cluster. An instance is owned by the thread of the copy.
+ * Selects the member from which a {@link ContinuousBackup} reads. Another member is selected when the current member
+ * fails, stops advancing, or cannot keep up with the cluster. An instance is owned by the thread of the copy.
  */
 final class LogSource {
     private static final int PART_BYTES = 1 << 20;

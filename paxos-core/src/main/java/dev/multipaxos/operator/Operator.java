@@ -68,7 +68,6 @@ public final class Operator implements AutoCloseable {
      * @param transport the transport that connects to the members. It must use TLS if the members require TLS. This
      *     method starts the transport on a loopback port that rejects all incoming connections, and {@link #close}
      *     closes the transport
-     * @return the operator
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport) throws IOException {
@@ -81,7 +80,6 @@ public final class Operator implements AutoCloseable {
      * @param transport the transport, as for {@link #start(Transport)}
      * @param group the group whose members receive the requests; hosts ignore it
      * @param limits the members' limits; only the maximum size of a network frame is used
-     * @return the operator
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {

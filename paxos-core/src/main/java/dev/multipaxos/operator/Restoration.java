@@ -67,7 +67,6 @@ public final class Restoration implements AutoCloseable {
      * directory is corrupt, an older backup and the log after it are used instead.
      *
      * @param backup a file written by {@link Operator#backUp}, or a directory maintained by {@link Operator#follow}
-     * @return the restoration
      * @throws IOException if the backup cannot be read or is corrupt, or the path is not a backup
      */
     public static Restoration ofBackup(Path backup) throws IOException {
@@ -79,7 +78,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param backup the file or directory, as for {@link #ofBackup(Path)}
      * @param slot the last slot to restore
-     * @return the restoration
      * @throws IOException if the backup cannot be read, is corrupt, or does not contain this slot
      */
     public static Restoration ofBackup(Path backup, long slot) throws IOException {
@@ -92,7 +90,6 @@ public final class Restoration implements AutoCloseable {
      * @param backup the file or directory, as for {@link #ofBackup(Path)}
      * @param time the point in time, according to the members' clocks; commands that a leader received later are
      *     omitted
-     * @return the restoration
      * @throws IOException if the backup cannot be read or is corrupt
      */
     public static Restoration ofBackup(Path backup, Instant time) throws IOException {
@@ -104,7 +101,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param backup the backup file or directory
      * @param keys the decryption keys
-     * @return the restoration
      * @throws IOException if the backup cannot be read or is corrupt, or a key is missing or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys) throws IOException {
@@ -117,7 +113,6 @@ public final class Restoration implements AutoCloseable {
      * @param backup the backup file or directory
      * @param keys the decryption keys
      * @param slot the last slot to restore
-     * @return the restoration
      * @throws IOException if the backup cannot be read, is corrupt or does not contain this slot, or if a key is
      *     missing or wrong
      */
@@ -131,7 +126,6 @@ public final class Restoration implements AutoCloseable {
      * @param backup the backup file or directory
      * @param keys the decryption keys
      * @param time the point in time; commands that a leader received later are omitted
-     * @return the restoration
      * @throws IOException if the backup cannot be read or is corrupt, or a key is missing or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, Instant time) throws IOException {
@@ -174,7 +168,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param survivor the surviving member's storage. No node may use the storage at the same time. The storage is
      *     opened in the same way as at node startup
-     * @return the restoration
      * @throws IOException if the storage cannot be read or lacks required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor) throws IOException {
@@ -187,7 +180,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param survivor the surviving member's storage
      * @param stores finds the member's store, which must not change until the restoration is closed
-     * @return the restoration
      * @throws IOException if the storage or the store cannot be read, or they lack required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor, SurvivingStores stores) throws IOException {
@@ -202,7 +194,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param survivors the storages of the surviving hosts, in any order. Pass the same storages, or copies of them,
      *     when restoring each host
-     * @return the restoration
      * @throws IOException if a storage cannot be read, or the storages do not belong to the hosts of one cluster
      * @throws IllegalArgumentException if the list is empty
      */
@@ -217,7 +208,6 @@ public final class Restoration implements AutoCloseable {
      * @param survivors the storages of the surviving hosts
      * @param stores finds the stores of the groups, which must not change until the restoration is closed. A replica
      *     that needs its store and lacks it does not count as a survivor
-     * @return the restoration
      * @throws IOException if a storage cannot be read, or the storages do not belong to the hosts of one cluster
      * @throws IllegalArgumentException if the list is empty
      */
@@ -244,7 +234,6 @@ public final class Restoration implements AutoCloseable {
      * Restores only one group of a cluster of hosts.
      *
      * @param name the group's name
-     * @return this
      * @throws IOException if the group does not exist at the point that is restored, or the backup cannot be read
      */
     public Restoration onlyGroup(String name) throws IOException {
@@ -256,7 +245,6 @@ public final class Restoration implements AutoCloseable {
      *
      * @param name the group's name in the old cluster
      * @param newName the group's name in the new cluster
-     * @return this
      * @throws IOException if the group does not exist at the point that is restored, or the backup cannot be read
      * @throws IllegalArgumentException if the new name is not a valid name of a group
      */
@@ -296,11 +284,7 @@ public final class Restoration implements AutoCloseable {
         return plan instanceof HostRestore hosts ? hosts.inconsistency() : "";
     }
 
-    /**
-     * Allows a restore despite an {@link #inconsistency}.
-     *
-     * @return this
-     */
+    /** Allows a restore despite an {@link #inconsistency}. */
     public Restoration allowInconsistent() {
         allowsInconsistent = true;
         return this;
@@ -335,8 +319,6 @@ public final class Restoration implements AutoCloseable {
     /**
      * Allows an incomplete restore. Even if there is a {@link #shortfall}, {@link #restore} then restores the slots up
      * to {@link #slot}.
-     *
-     * @return this
      */
     public Restoration allowIncomplete() {
         allowsIncomplete = true;
@@ -362,8 +344,6 @@ public final class Restoration implements AutoCloseable {
      * Ends all sessions of clients and nodes, as if the sessions had timed out after the last restored slot. The new
      * cluster then does not remember the responses that were sent in those sessions. Use this option if the new cluster
      * is a copy and no client of the original cluster will connect to it.
-     *
-     * @return this
      */
     public Restoration withoutSessions() {
         keepsSessions = false;
@@ -374,7 +354,6 @@ public final class Restoration implements AutoCloseable {
      * Sets {@link Limits#alpha}, which a cluster cannot change later. The default is the value of the old cluster.
      *
      * @param slots the new value; the members must be started with the same value
-     * @return this
      */
     public Restoration withAlpha(int slots) {
         alpha = slots;

@@ -23,9 +23,8 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Builds the catalog (the replicated list of hosts and groups) of a restored cluster of hosts. If the new hosts have
- * the ids and zones of the old hosts, each group keeps its hosts. Otherwise the replicas are spread over the zones, and
- * then evenly over the hosts.
+ * Builds the catalog of a restored cluster of hosts. If the new hosts have the ids and zones of the old hosts, each
+ * group keeps its hosts. Otherwise the replicas are spread over the zones, and then evenly over the hosts.
  *
  * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get new ids, because a
  * state machine's database is named after such an id. With a reused id, a new database could get the same name as one

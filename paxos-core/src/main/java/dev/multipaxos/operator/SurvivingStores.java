@@ -46,7 +46,6 @@ public interface SurvivingStores {
     /**
      * Reports what the restoration has found in a store. It does not open the stores that follow the first usable one.
      *
-     * @param replica the replica
      * @param index the store's position in the result of {@link #find}
      * @param problem why the store is not usable for this replica; empty if it is usable
      */

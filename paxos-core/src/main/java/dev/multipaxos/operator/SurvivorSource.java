@@ -145,10 +145,9 @@ final class SurvivorSource implements RestoreSource {
     }
 
     /**
-     * Returns the snapshot to restore from. An unverified snapshot (one that has not been restored successfully yet) is
-     * used if this member's log does not reach the snapshot's slot. Such a snapshot came from a member that was further
-     * ahead. It is more reliable than this member's votes, because those votes may be for values that were never
-     * chosen.
+     * Returns the snapshot to restore from. An unverified snapshot is used if this member's log does not reach the
+     * snapshot's slot. Such a snapshot came from a member that was further ahead. It is more reliable than this
+     * member's votes, because those votes may be for values that were never chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
         SnapshotStore.Id counts = snapshots.latest(group);

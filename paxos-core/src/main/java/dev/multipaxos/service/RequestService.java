@@ -19,7 +19,7 @@ public interface RequestService<C, R> {
      * @param <R> the type of the response
      */
     interface Responder<R> {
-        /** Sends the response, which must fit into one network message (frame). */
+        /** Sends the response, which must fit into one frame. */
         void respond(R response);
 
         /** Tells the caller to send the request to the leader. */

@@ -73,7 +73,6 @@ public final class PendingChangeLeaders {
      * Checks whether the caller can stop waiting for a cancelled change.
      *
      * @param cancelled whether the caller cancelled the change
-     * @param nowNanos the current time
      * @return whether the change is cancelled and either every leader has dropped it or the confirmation has timed out
      */
     public boolean isDone(boolean cancelled, long nowNanos) {

@@ -263,7 +263,6 @@ public interface DurableStorage extends AutoCloseable {
      * record. If records are corrupt, {@link RecordVisitor#damaged} is called in their place, with the slots that may
      * be missing and a ballot of 0.
      *
-     * @param group the group
      * @param slotFrom the first requested slot
      * @param slotTo the last requested slot
      * @param maxBytes the method stops soon after this many bytes of requested records, but reads at least one complete
@@ -282,7 +281,6 @@ public interface DurableStorage extends AutoCloseable {
      * deleted. The method is called under the same rules as {@link #append}. It waits until one small file has been
      * written, but does not wait for the deletion.
      *
-     * @param group the group
      * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is
      *     lower than in an earlier call, the earlier value applies
      * @param restatedFrom a durable journal position. Some records, such as promises, touch no slot. After this
@@ -336,8 +334,6 @@ public interface DurableStorage extends AutoCloseable {
     /**
      * {@return the highest {@code upTo} that was passed to {@link #trim} for the group; 0 if there was none} The
      * journal may be incomplete up to that slot. Called after {@link #open}.
-     *
-     * @param group the group
      */
     long trimmedUpTo(int group);
 

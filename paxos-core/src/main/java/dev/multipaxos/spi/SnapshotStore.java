@@ -21,7 +21,6 @@ public interface SnapshotStore {
      * Identifies a snapshot. Members may serialize the same state differently, so a partial transfer can only be
      * resumed from a snapshot with the same id.
      *
-     * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @param bytes the size in bytes
      * @param checksum the CRC-32C of all bytes
@@ -82,7 +81,6 @@ public interface SnapshotStore {
     /**
      * Starts writing a snapshot.
      *
-     * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @return the writer for the snapshot
      * @throws StorageException if the snapshot cannot be created
@@ -96,7 +94,6 @@ public interface SnapshotStore {
      * <p>The default implementation does not support unverified snapshots, and creates a snapshot that takes effect
      * immediately. With such a store, there is no fallback if {@code restore} cannot read the snapshot.
      *
-     * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @return the writer for the snapshot
      * @throws StorageException if the snapshot cannot be created
@@ -108,7 +105,6 @@ public interface SnapshotStore {
     /**
      * Finds the unverified snapshot of a group. May block on disk I/O.
      *
-     * @param group the group
      * @return the id; null if no unverified snapshot is newer than the verified snapshots, or if the unverified
      *     snapshot is corrupt or currently unreadable
      * @throws StorageException if the store is closed
@@ -142,20 +138,12 @@ public interface SnapshotStore {
         return false;
     }
 
-    /**
-     * {@return whether {@link #dismiss} has discarded a snapshot that is newer than all verified snapshots}
-     *
-     * @param group the group
-     */
+    /** {@return whether {@link #dismiss} has discarded a snapshot that is newer than all verified snapshots} */
     default boolean hasDismissed(int group) {
         return false;
     }
 
-    /**
-     * {@return whether {@code restore} failed on a snapshot newer than all verified snapshots}
-     *
-     * @param group the group
-     */
+    /** {@return whether {@code restore} failed on a snapshot newer than all verified snapshots} */
     default boolean hasFailed(int group) {
         return false;
     }
@@ -165,7 +153,6 @@ public interface SnapshotStore {
      * and a snapshot that was found to be corrupt no longer counts as intact. A snapshot whose last read failed is
      * skipped until {@link #readAgain} has read it. May block on disk I/O.
      *
-     * @param group the group
      * @return the id; null if there is no snapshot
      * @throws StorageException with {@link StorageException.Code#DAMAGED} if snapshots exist but none is intact; with
      *     {@link StorageException.Code#IO_FAILED} if the newest of them cannot be read; with {@link
@@ -179,7 +166,6 @@ public interface SnapshotStore {
      * Tries again to read each snapshot that {@link #latest} skips only because an earlier read failed. A failed read
      * does not imply that the data on disk is corrupt. May block on disk I/O.
      *
-     * @param group the group
      * @return the newest of these snapshots that can now be read; null if there is none to retry
      * @throws StorageException with {@link StorageException.Code#IO_FAILED} if there is such a snapshot and it still
      *     cannot be read
@@ -239,7 +225,6 @@ public interface SnapshotStore {
      * needs them. An open snapshot stays readable until its last reader closes. A crash may leave some snapshots
      * undeleted. The default deletes nothing.
      *
-     * @param group the group
      * @param slot the lowest slot whose snapshots are kept
      * @throws StorageException if the store is closed
      */

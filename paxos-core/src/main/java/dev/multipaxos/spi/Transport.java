@@ -34,7 +34,6 @@ public interface Transport extends AutoCloseable {
          * Creates the first frame of a connection.
          *
          * @param node the peer of an outbound connection, or 0 for an inbound connection
-         * @return the hello
          */
         Bytes hello(int node);
 
@@ -155,17 +154,12 @@ public interface Transport extends AutoCloseable {
          * Admits a node.
          *
          * @param node the id of the node
-         * @return the verdict
          */
         public static Verdict peer(int node) {
             return new Verdict(node, null, Bytes.EMPTY);
         }
 
-        /**
-         * Admits a client.
-         *
-         * @return the verdict
-         */
+        /** Admits a client. */
         public static Verdict client() {
             return new Verdict(0, null, Bytes.EMPTY);
         }
@@ -174,7 +168,6 @@ public interface Transport extends AutoCloseable {
          * Refuses the connection.
          *
          * @param why a human-readable cause, with advice
-         * @return the verdict
          */
         public static Verdict refused(String why) {
             return new Verdict(0, why, Bytes.EMPTY);
@@ -355,7 +348,6 @@ public interface Transport extends AutoCloseable {
     /**
      * Queues a frame for a client.
      *
-     * @param connection the connection
      * @param head the first part
      * @param body the second part
      * @return false if the connection is closed

@@ -3,7 +3,7 @@ package dev.multipaxos.util;
 import dev.multipaxos.bytes.Bytes;
 
 /**
- * Remembers the reads that members have answered, and so tells a {@link RetryGuard} which reads are familiar. A client
+ * Remembers the reads that members have completed, and so tells a {@link RetryGuard} which reads are familiar. A client
  * cannot look into a query. It knows a query that it has sent before, and it assumes that many queries of one class and
  * size differ only in their arguments. Thread-safe.
  */

@@ -3,8 +3,9 @@ package dev.multipaxos.util;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts how often members have answered each kind of request, for a {@link RetryGuard}. The table has a fixed size, so
- * a kind can displace another, and concurrent additions can be lost. A count is therefore a lower bound. Thread-safe.
+ * Counts how often members have responded to each kind of request, for a {@link RetryGuard}. The table has a fixed
+ * size, so a kind can displace another, and concurrent additions can be lost. A count is therefore a lower bound.
+ * Thread-safe.
  */
 public final class ResponseCounts {
     private static final int INDEX_BITS = 12;
@@ -20,7 +21,7 @@ public final class ResponseCounts {
         }
     }
 
-    /** {@return the number of answers, up to 255} */
+    /** {@return the number of responses, up to 255} */
     public int count(long kind) {
         long entry = entries.get(index(hash(kind)));
         return (entry & ~COUNT_MAX) == hash(kind) ? (int) (entry & COUNT_MAX) : 0;

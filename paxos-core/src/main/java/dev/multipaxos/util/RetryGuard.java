@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The guard counts the members that have crashed while they held the request, and ends the retries before one more
  * crash could leave no majority. Orderly stops, lost connections and timeouts do not count. With fewer than five
- * voters, that rule would fail every request that meets a crash. A request of a kind that members have answered before
- * is therefore always sent a second time, unless the member had reported it as slow. See decision 78.
+ * voters, that rule would fail every request that meets a crash. A request of a kind that members have responded to
+ * before is therefore always sent a second time, unless the member had reported it as slow. See decision 78.
  */
 public final class RetryGuard {
     private static final ThreadLocal<@Nullable RetryGuard> CURRENT = new ThreadLocal<>();
@@ -49,7 +49,7 @@ public final class RetryGuard {
 
     // The following fields are guarded by this.
     private @Nullable Recipient recipient; // of the last attempt
-    private boolean isHeld; // whether the recipient still has to answer
+    private boolean isHeld; // whether the recipient still has to respond
     private boolean isSlow; // whether the recipient has reported that it is executing the request
     private int crashes;
     private @Nullable String failure;
@@ -57,7 +57,7 @@ public final class RetryGuard {
     /**
      * Creates the guard of one request.
      *
-     * @param isFamiliar tells whether members have answered requests of the same kind; null to allow every retry
+     * @param isFamiliar tells whether members have responded to requests of the same kind; null to allow every retry
      */
     public RetryGuard(@Nullable BooleanSupplier isFamiliar) {
         this.isFamiliar = isFamiliar;

@@ -4,17 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bootstrap configuration of a cluster, also called its founding record. Each of its settings either never changes
- * or changes only through the log. Nodes with different founding records never communicate, because different quorums
- * or pipeline windows could let them choose two values for one slot.
+ * The bootstrap configuration of a cluster, whose encoding is the bootstrap record. Each of its settings either never
+ * changes or changes only through the log. Nodes with different bootstrap records never communicate, because different
+ * quorums or pipeline windows could let them choose two values for one slot.
  *
- * @param group the group
  * @param alpha the pipeline window: the maximum number of slots in flight
  * @param valueBytesMax the largest value, in bytes
  * @param frameBytesMax the largest frame, in bytes
  * @param quorumSystem {@code majority}, {@code flexible} or {@link #ZONES}
- * @param phase1 the phase-1 (election) quorum, in members or zones
- * @param phase2 the phase-2 (replication) quorum, in members or zones
+ * @param phase1 the phase-1 quorum, in members or zones
+ * @param phase2 the phase-2 quorum, in members or zones
  * @param members the initial members, ascending by id
  * @param origin the history that the cluster was restored from; null if it started empty
  * @param name the name of a cluster that was bootstrapped automatically; otherwise empty
@@ -35,8 +34,8 @@ public record BootstrapConfig(
     public static final String ZONES = "zones";
 
     /**
-     * The group id of the catalog, the group that lists all groups of a cluster of hosts. The id is {@code Host} in
-     * ASCII, and the listed groups have lower ids.
+     * The group id of the catalog. The id is {@code Host} in ASCII, and the groups that the catalog lists have lower
+     * ids.
      */
     public static final int CATALOG = 0x486f7374;
 

@@ -17,11 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes the founding record, which is a cluster's bootstrap configuration. Members compare the encoding
- * byte by byte and derive the cluster id from it, so equal records must have equal encodings in this and every later
- * version. Generated classes do not guarantee the order in which they write fields, and that order could change with
- * the application's version of Protocol Buffers. This class therefore writes the fields explicitly, in ascending order.
- * Stateless and thread-safe.
+ * Encodes and decodes the bootstrap record. Members compare the encoding byte by byte and derive the cluster id from
+ * it, so equal records must have equal encodings in this and every later version. Generated classes do not guarantee
+ * the order in which they write fields, and that order could change with the application's version of Protocol Buffers.
+ * This class therefore writes the fields explicitly, in ascending order. Stateless and thread-safe.
  */
 public final class BootstrapConfigCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -31,7 +30,7 @@ public final class BootstrapConfigCodec {
     private BootstrapConfigCodec() {}
 
     /**
-     * Encodes a founding record.
+     * Encodes a bootstrap record.
      *
      * @return the canonical encoding
      * @throws IllegalArgumentException if {@link #decode} would reject the record
@@ -93,7 +92,7 @@ public final class BootstrapConfigCodec {
     }
 
     /**
-     * Decodes a founding record from untrusted bytes.
+     * Decodes a bootstrap record from untrusted bytes.
      *
      * @throws WireException if the record is invalid
      */
@@ -152,7 +151,7 @@ public final class BootstrapConfigCodec {
     /**
      * Derives the id of a cluster.
      *
-     * @param encoded the founding record, encoded
+     * @param encoded the encoded bootstrap record
      * @return the first 8 bytes of its SHA-256, big-endian; never 0
      */
     public static long clusterId(Bytes encoded) {

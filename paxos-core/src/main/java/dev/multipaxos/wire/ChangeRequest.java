@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * request.
  *
  * @param change the id that identifies the request
- * @param base the membership version (the slot of the last change) when this change was first requested
+ * @param base the membership version when this change was first requested
  * @param removed the members to remove
  * @param added the nodes to add
- * @param phase1 the new phase-1 (election) quorum size; 0 for a majority
- * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
+ * @param phase1 the new phase-1 quorum size; 0 for a majority
+ * @param phase2 the new phase-2 quorum size; 0 for a majority
  * @param withdrawn whether the request is cancelled; cancelling has no effect if the change is already in the log
  * @param zones whether the new quorums count zones instead of members; null to keep the current setting
  * @param automatic whether a node has made the request in order to add itself and no other node. The leader then also

@@ -4,7 +4,6 @@ package dev.multipaxos.wire;
  * The last known address of a node, and the attributes that it announced. The address is only a hint: the node that
  * responds there must still identify itself.
  *
- * @param node the node
  * @param address {@code host:port}
  * @param bootCount how many times the node had opened its storage when it announced the address; 0 if the address comes
  *     from the bootstrap configuration or an operator

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
  *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
  *     adds {@link dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads. Level 5 adds timers and
- *     session-end events for a state machine. Level 6 adds {@code ControlMessage.ReplicaDigest}. Level 7 adds the {@code
- *     StoreBinding}, which is verified at startup. Level 8 adds {@code ControlMessage.ServiceRequest}. Level 9 adds the
- *     second format of the catalog (the list of all groups on a cluster of hosts), and operator requests that name a
- *     group. Level 10 executes the commands of a session in order. Level 11 adds format 2 of {@code paxos-ranges}.
- *     Level 12 adds flow control. Level 13 adds {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}
+ *     session-end events for a state machine. Level 6 adds {@code ControlMessage.ReplicaDigest}. Level 7 adds the
+ *     {@code StoreBinding}, which is verified at startup. Level 8 adds {@code ControlMessage.ServiceRequest}. Level 9
+ *     adds the second format of the catalog, and operator requests that name a group. Level 10 executes the commands of
+ *     a session in order. Level 11 adds format 2 of {@code paxos-ranges}. Level 12 adds flow control. Level 13 adds
+ *     {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -62,8 +62,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     public static final FeatureLevels HOSTS = new FeatureLevels(9, 0, 0, 0);
 
     /**
-     * A member of this level supports automatic joins and the change feed (the stream of executed commands). Using
-     * either feature does not raise the level that the cluster requires of its members.
+     * A member of this level supports automatic joins and the change feed. Using either feature does not raise the
+     * level that the cluster requires of its members.
      */
     public static final FeatureLevels METADATA = new FeatureLevels(10, 0, 0, 0);
 

@@ -18,7 +18,7 @@ import java.util.List;
 public final class HeaderFields {
     /**
      * The field numbers from {@code FIRST_KIND} to {@code LAST_KIND} identify the message kind. All other fields belong
-     * to the envelope, which identifies the sender and the receiver.
+     * to the envelope.
      */
     private static final int FIRST_KIND = 16;
 

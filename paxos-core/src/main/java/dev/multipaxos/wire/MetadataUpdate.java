@@ -6,8 +6,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 
 /**
- * A change of the library's own replicated metadata: the assigned node ids, and the cursors. A cursor is a consumer's
- * named position in the change feed, which is the stream of executed commands.
+ * A change of the library's own replicated metadata: the assigned node ids, and the cursors.
  *
  * <p>The change is logged as an ordinary command, but with a reserved session id that no client can have. Earlier
  * library versions therefore skip it, as they skip any command of an expired session.

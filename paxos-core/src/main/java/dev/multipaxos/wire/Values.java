@@ -14,9 +14,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes ballots, values (log entries) and addresses, which occur in messages, journal records and
- * handshakes. Some methods read and write the bytes directly, and others convert to and from the generated Protocol
- * Buffers classes.
+ * Encodes and decodes ballots, values and addresses, which occur in messages, journal records and handshakes. Some
+ * methods read and write the bytes directly, and others convert to and from the generated Protocol Buffers classes.
  */
 public final class Values {
     private static final int BALLOT_ROUND = CommonProto.Ballot.ROUND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;

@@ -114,7 +114,6 @@ public final class FileStorage implements DurableStorage {
      *
      * @param directory the directory, which is created if it does not exist. It must be on a local disk, because a
      *     network file system may break the lock and the guarantees of fsync
-     * @return the storage
      */
     public static FileStorage at(Path directory) {
         return new FileStorage(new FileSystemDisk(directory), null, new SecureRandom()::nextLong, Options.DEFAULT);
@@ -128,7 +127,6 @@ public final class FileStorage implements DurableStorage {
      * @param directory the data directory, as described in {@link #at(Path)}
      * @param keys the keys of the existing files, and the key for new files. If the key of a file is missing, or is not
      *     the key with which the file was written, {@link #open} fails without modifying any file
-     * @return the storage
      */
     public static FileStorage at(Path directory, StorageKeys keys) {
         return at(directory).withKeys(keys);
@@ -169,10 +167,8 @@ public final class FileStorage implements DurableStorage {
      * Creates a {@code FileStorage} on a custom disk. This method is intended for simulators. The storage scrubs
      * (checks its files for corruption) only when {@link #scrubStep} is called.
      *
-     * @param disk the disk
      * @param background runs background tasks, possibly on the calling thread
      * @param random generates storage ids and segment ids
-     * @return the storage
      */
     @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
     public static FileStorage on(Disk disk, Executor background, LongSupplier random) {

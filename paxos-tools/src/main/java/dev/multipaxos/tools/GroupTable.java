@@ -30,7 +30,7 @@ record GroupTable(List<Row> rows, boolean isComplete) {
     /**
      * One group.
      *
-     * @param info the group's entry in the most recent copy of the catalog (the metadata group that lists all groups)
+     * @param info the group's entry in the most recent copy of the catalog
      * @param replicas the status of the replicas, by host
      * @param silent the group's hosts that did not respond
      * @param full the group's hosts whose disk is full

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionException;
 /**
  * The status of each host.
  *
- * @param catalog the status of each host as a member of the catalog (the metadata group that lists all groups)
+ * @param catalog the status of each host as a member of the catalog
  * @param statuses the status of each responding host, by id
  */
 record HostSurvey(ClusterStatusProbe catalog, SortedMap<Integer, HostStatus> statuses) {

@@ -19,7 +19,6 @@ final class Summary implements DirectoryVisitor {
      * The owner of the directory.
      *
      * @param node the node id
-     * @param storageId the storage id
      * @param bootstrapConfig the cluster's bootstrap configuration, or null if it cannot be decoded
      */
     record Identity(int node, long storageId, @Nullable BootstrapConfig bootstrapConfig) {}
@@ -27,7 +26,6 @@ final class Summary implements DirectoryVisitor {
     /**
      * The contents of the manifest, the file that lists the journal's files.
      *
-     * @param bootCount the number of times the storage was opened
      * @param durable a journal position below which all records were durable
      * @param segments the files of the journal
      */
@@ -68,7 +66,6 @@ final class Summary implements DirectoryVisitor {
      * A snapshot.
      *
      * @param file its name
-     * @param group its group
      * @param slot the last slot whose effects are in it
      * @param bytes the size of its content
      */

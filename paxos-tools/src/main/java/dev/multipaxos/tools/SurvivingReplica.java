@@ -41,7 +41,7 @@ final class SurvivingReplica implements DirectoryVisitor {
     private long snapshotSlot;
     private long trimmedUpTo;
     private SlotRanges readable = SlotRanges.EMPTY;
-    // The storage id (the random id of a data directory) that this member has recorded for each peer.
+    // The storage id that this member has recorded for each peer.
     private final Map<Integer, Long> peers = new HashMap<>();
 
     private SurvivingReplica(Path directory) {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a command addresses: standalone nodes, a whole cluster of hosts, or one group of such a cluster.
  *
- * @param operator sends the command's requests. For a whole cluster of hosts, they go to the catalog, which is the
- *     internal group that lists all groups. Otherwise they go to the standalone nodes or to the selected group
+ * @param operator sends the command's requests. For a whole cluster of hosts, they go to the catalog. Otherwise they go
+ *     to the standalone nodes or to the selected group
  * @param isHosts whether the members are hosts
  * @param group the name of the selected hosted group; null if there is none
  */

@@ -5,10 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Derives requests per second from the counters that ranges (the groups of a sharded map) report. Used by one thread at
- * a time.
- */
+/** Derives requests per second from the counters that ranges report. Used by one thread at a time. */
 final class CallRates {
 
     private Map<Integer, RangeStatus> before = Map.of();

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports the state of one host. A report lists a limited number of groups, starting with the least healthy and the
  * busiest. However many browsers request reports, the groups are inspected at most twice a second. A health probe, in
- * contrast, always inspects the groups. An inspection never wakes a quiescent group, which is an idle group whose
- * timers are stopped. Thread-safe.
+ * contrast, always inspects the groups. An inspection never wakes a quiescent group. Thread-safe.
  */
 final class HostView implements ProcessView {
 

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches the most recent status of the ranges (the groups of a sharded map). A query may take as long as the client's
- * timeout, so {@link #poll} never waits: it only starts a background refresh. At most one refresh runs at a time. No
- * query is sent unless {@code poll} is called. Thread-safe; all state is guarded by {@code this}.
+ * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #poll} never
+ * waits: it only starts a background refresh. At most one refresh runs at a time. No query is sent unless {@code poll}
+ * is called. Thread-safe; all state is guarded by {@code this}.
  */
 final class RangeStatusCache implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RangeStatusCache.class);

@@ -15,10 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One caller's wait for a lock. The caller has a claim, which is its place in the lock's queue. The caller repeats the
- * command that creates or renews the claim, until a reply names that claim as the holder. Between these commands, the
- * caller removes any holder that has timed out, and then pauses. A watch on the lock ends a pause early, but
- * correctness does not depend on the watch. Owned by the calling thread.
+ * One caller's wait for a lock. The caller repeats the command that creates or renews its claim, until a reply names
+ * that claim as the holder. Between these commands, the caller removes any holder that has timed out, and then pauses.
+ * A watch on the lock ends a pause early, but correctness does not depend on the watch. Owned by the calling thread.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
 final class Acquisition {

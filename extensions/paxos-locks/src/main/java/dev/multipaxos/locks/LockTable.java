@@ -28,7 +28,6 @@ public final class LockTable {
         /**
          * Reads a key, including the changes of all earlier commands.
          *
-         * @param key the key
          * @return the value, or null if there is none
          */
         byte @Nullable [] get(byte[] key);

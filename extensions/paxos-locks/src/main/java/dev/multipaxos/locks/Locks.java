@@ -67,7 +67,6 @@ public final class Locks implements AutoCloseable {
      * The first lock raises the group to feature level 13, and waits until all members support that level.
      *
      * @param group a {@link LocalGroup} or a {@link RemoteGroup}
-     * @return the builder
      */
     public static Builder on(GroupHandle<?, ?> group) {
         return new Builder(group, new GroupChannel(group));
@@ -78,7 +77,6 @@ public final class Locks implements AutoCloseable {
      * #on}, which new applications should use.
      *
      * @param group a {@link LocalGroup} or a {@link RemoteGroup}
-     * @return the builder
      */
     public static Builder builder(GroupHandle<byte[], byte[]> group) {
         return builder(group, request -> request, reply -> reply);
@@ -93,7 +91,6 @@ public final class Locks implements AutoCloseable {
      * @param unwrap extracts the lock reply from the result
      * @param <C> the type of commands and queries
      * @param <R> the type of results
-     * @return the builder
      */
     public static <C, R> Builder builder(
             GroupHandle<C, R> group, Function<byte[], ? extends C> wrap, Function<? super R, byte[]> unwrap) {
@@ -315,7 +312,6 @@ public final class Locks implements AutoCloseable {
          * confirmed renewal. Each holder and waiter sends eight commands per timeout.
          *
          * @param sessionTimeout from 2 s to 10 minutes; 10 s by default
-         * @return this builder
          */
         public Builder sessionTimeout(Duration sessionTimeout) {
             this.sessionTimeout = checkRange("sessionTimeout", sessionTimeout, LockRules.TIMEOUT_MIN);
@@ -329,7 +325,6 @@ public final class Locks implements AutoCloseable {
          *
          * @param startupDelay up to 10 minutes; by default this instance's session timeout. Use the longest session
          *     timeout of any client
-         * @return this builder
          */
         public Builder startupDelay(Duration startupDelay) {
             this.startupDelay = checkRange("startupDelay", startupDelay, Duration.ZERO);
@@ -340,7 +335,6 @@ public final class Locks implements AutoCloseable {
          * Sets the text that observers see, such as this process's address. It need not be unique.
          *
          * @param owner 1 to 255 bytes of UTF-8; by default the process id
-         * @return this builder
          */
         public Builder owner(String owner) {
             this.owner = Encoding.checkText("owner", owner);

@@ -38,7 +38,6 @@ public final class AsyncTransaction {
      * Reads a key, like {@link View#get}.
      *
      * @param table the key's table
-     * @param key the key
      * @param <K> the key type
      * @param <V> the value type
      * @return the value, or empty if the key has none
@@ -53,7 +52,6 @@ public final class AsyncTransaction {
      * Reads several keys, like {@link View#getAll}.
      *
      * @param table the table of the keys
-     * @param keys the keys
      * @param <K> the key type
      * @param <V> the value type
      * @return an immutable map of those keys that have a value, in the order given
@@ -67,7 +65,6 @@ public final class AsyncTransaction {
     /**
      * Reads the first entries between two keys.
      *
-     * @param table the table
      * @param from the start key, inclusive; null for the start of the table
      * @param to the end key, exclusive; null for the end of the table
      * @param limit the maximum number of entries; not negative
@@ -99,8 +96,6 @@ public final class AsyncTransaction {
      * Writes a key, like {@link Transaction#put}.
      *
      * @param table the key's table
-     * @param key the key
-     * @param value the value
      * @param <K> the key type
      * @param <V> the value type
      */
@@ -112,7 +107,6 @@ public final class AsyncTransaction {
      * Deletes a key, like {@link Transaction#delete}.
      *
      * @param table the key's table
-     * @param key the key
      * @param <K> the key type
      */
     public synchronized <K> void delete(Table<K, ?> table, K key) {
@@ -123,7 +117,6 @@ public final class AsyncTransaction {
      * Checks a key's value during the commit, like {@link Transaction#require}.
      *
      * @param table the key's table
-     * @param key the key
      * @param atLeast the lowest acceptable value
      * @param <K> the key type
      */
@@ -135,7 +128,6 @@ public final class AsyncTransaction {
      * Adds to a key's value during the commit, like {@link Transaction#add}.
      *
      * @param table the key's table
-     * @param key the key
      * @param amount the number to add, which may be negative
      * @param <K> the key type
      */

@@ -41,7 +41,6 @@ public final class RangeServer implements AutoCloseable {
      *
      * @param host the configuration of the server's host; the group types for ranges are added to the group types that
      *     the configuration already has
-     * @return a builder
      */
     public static Builder on(PaxosHost.Builder host) {
         return new Builder(Objects.requireNonNull(host, "host"));
@@ -105,7 +104,6 @@ public final class RangeServer implements AutoCloseable {
          * server needs the store at every start. Servers with and without a store can be mixed in a cluster.
          *
          * @param store the store, such as {@code RocksRangeStore.at(directory)} from {@code paxos-rocksdb}
-         * @return this
          */
         public Builder store(RangeStore store) {
             this.store = Objects.requireNonNull(store, "store");
@@ -118,7 +116,6 @@ public final class RangeServer implements AutoCloseable {
          * 32 MiB. With a store, the limit is the size of the cache, and the default is a fifth of the maximum heap.
          *
          * @param bytes the limit; at least 1 MiB
-         * @return this
          */
         public Builder heapBytes(long bytes) {
             this.heapBytes = bytes;
@@ -137,9 +134,6 @@ public final class RangeServer implements AutoCloseable {
          * Sets the server's clock. Clients also get the time from this clock. The default is
          * {@link IntervalClock#hybrid}. If all servers have a clock with a guaranteed error bound, a view (a snapshot
          * read) includes every result that any client received before the view began.
-         *
-         * @param clock the clock
-         * @return this
          */
         public Builder clock(IntervalClock clock) {
             this.clock = Objects.requireNonNull(clock, "clock");
@@ -151,7 +145,6 @@ public final class RangeServer implements AutoCloseable {
          * that client must be authorized to propose and to read.
          *
          * @param tls that client's identity and trusted certificates
-         * @return this
          */
         public Builder tls(Tls tls) {
             client.tls(tls);
@@ -163,7 +156,6 @@ public final class RangeServer implements AutoCloseable {
          * hosts if there are fewer.
          *
          * @param replicas 1 to 9
-         * @return this
          */
         public Builder replicas(int replicas) {
             this.replicas = replicas;
@@ -176,7 +168,6 @@ public final class RangeServer implements AutoCloseable {
          * then delays the requests of its range for longer.
          *
          * @param bytes the size, as counted by {@link RangeStatus#bytes}; at least 4 KiB
-         * @return this
          */
         public Builder splitBytes(long bytes) {
             this.splitBytes = bytes;
@@ -189,7 +180,6 @@ public final class RangeServer implements AutoCloseable {
          *
          * @param callsPerSecond reads and commits per second at the range's leader; positive
          * @param lasting how long the load must be sustained; positive
-         * @return this
          */
         public Builder splitLoad(long callsPerSecond, Duration lasting) {
             this.splitCallsPerSecond = callsPerSecond;
@@ -201,7 +191,6 @@ public final class RangeServer implements AutoCloseable {
          * Sets how long two small adjacent ranges must have low load before they merge. The default is 10 minutes.
          *
          * @param quiet the duration; positive
-         * @return this
          */
         public Builder mergeAfter(Duration quiet) {
             this.mergeAfter = Objects.requireNonNull(quiet, "quiet");

@@ -25,7 +25,6 @@ public interface RangeStore {
     /**
      * A key and its value. Keys are ordered by their unsigned bytes.
      *
-     * @param key the key
      * @param value the value; in a write, null deletes the key
      */
     record Row(Bytes key, @Nullable Bytes value) {}
@@ -36,7 +35,6 @@ public interface RangeStore {
         /**
          * Reads one row.
          *
-         * @param key the key
          * @return the value, or null
          */
         @Nullable
@@ -64,11 +62,7 @@ public interface RangeStore {
      */
     interface Open extends Reader {
 
-        /**
-         * Writes rows atomically.
-         *
-         * @param rows the rows
-         */
+        /** Writes rows atomically. */
         void write(List<Row> rows);
 
         /**

@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines a server's two group types: one for the ranges, and one for the directory (the map from keys to ranges). This
- * class also lets the maintenance tasks access the host's groups of these types. Thread-safe.
+ * Defines a server's two group types: one for the ranges, and one for the directory. This class also lets the
+ * maintenance tasks access the host's groups of these types. Thread-safe.
  */
 final class RangeTypes {
 

@@ -423,7 +423,6 @@ public final class Ranges implements AutoCloseable {
          * Sets the hosts to contact first. A subset is enough, because the client discovers the others.
          *
          * @param servers the addresses, each as {@code host:port}
-         * @return this
          */
         public Builder servers(String... servers) {
             hosts.servers(servers);
@@ -436,7 +435,6 @@ public final class Ranges implements AutoCloseable {
          * those locks might give up too early if the timeout is below 3 s.
          *
          * @param deadline the timeout; positive
-         * @return this
          */
         public Builder deadline(Duration deadline) {
             this.deadline = Objects.requireNonNull(deadline, "deadline");
@@ -447,7 +445,6 @@ public final class Ranges implements AutoCloseable {
          * Enables TLS, which is off by default.
          *
          * @param tls the client's identity and trusted certificates
-         * @return this
          */
         public Builder tls(Tls tls) {
             hosts.tls(tls);
@@ -458,9 +455,6 @@ public final class Ranges implements AutoCloseable {
          * Sets a clock with a guaranteed error bound, so that the client need not request the time from a host. Use it
          * only if the hosts also have bounded clocks. By default, or if the clock is unbounded, the client uses the
          * hosts' clock.
-         *
-         * @param clock the clock
-         * @return this
          */
         public Builder clock(IntervalClock clock) {
             this.clock = Objects.requireNonNull(clock, "clock");

@@ -31,7 +31,6 @@ public final class Table<K, V> {
     /**
      * A key and its value.
      *
-     * @param key the key
      * @param value its value
      * @param <K> the key type
      * @param <V> the value type
@@ -94,7 +93,6 @@ public final class Table<K, V> {
      * Reads a key outside a transaction. The read sees every previously acknowledged transaction, except that a {@link
      * #cached} table may miss the most recent transactions.
      *
-     * @param key the key
      * @return the value, or empty if the key has none
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
      * @throws IllegalStateException if called within a transaction
@@ -111,7 +109,6 @@ public final class Table<K, V> {
     /**
      * Writes a key in its own transaction.
      *
-     * @param key the key
      * @param value its value
      * @throws IllegalArgumentException in the same cases as {@link Transaction#put}
      * @throws IllegalStateException if called within a transaction
@@ -126,7 +123,6 @@ public final class Table<K, V> {
     /**
      * Deletes a key in its own transaction. The key need not exist.
      *
-     * @param key the key
      * @throws IllegalStateException if called within a transaction
      */
     public void delete(K key) {

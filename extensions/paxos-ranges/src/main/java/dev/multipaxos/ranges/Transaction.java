@@ -40,7 +40,6 @@ public final class Transaction extends View {
      * Writes a key.
      *
      * @param table the key's table
-     * @param key the key
      * @param value the value, which is encoded immediately
      * @param <K> the key type
      * @param <V> the value type
@@ -56,7 +55,6 @@ public final class Transaction extends View {
      * Deletes a key. The key need not exist.
      *
      * @param table the key's table
-     * @param key the key
      * @param <K> the key type
      * @throws IllegalArgumentException in the same cases as {@link #put}
      */
@@ -72,7 +70,6 @@ public final class Transaction extends View {
      * causes no conflict.
      *
      * @param table the key's table, whose values must use {@link dev.multipaxos.Codec#int64}
-     * @param key the key
      * @param atLeast the lowest acceptable value
      * @param <K> the key type
      * @throws CheckFailedException at once, if the check fails on a key that this transaction has put or deleted
@@ -88,7 +85,6 @@ public final class Transaction extends View {
      * the transaction fails with {@link CheckFailedException}.
      *
      * @param table the key's table, whose values must use {@link dev.multipaxos.Codec#int64}
-     * @param key the key
      * @param amount the number to add, which may be negative
      * @param <K> the key type
      */

@@ -45,7 +45,6 @@ public sealed class View permits Transaction {
      * Reads a key.
      *
      * @param table the key's table
-     * @param key the key
      * @param <K> the key type
      * @param <V> the value type
      * @return the value, or empty if the key has none
@@ -60,7 +59,6 @@ public sealed class View permits Transaction {
      * Reads several keys concurrently, which is faster than one {@link #get} after another.
      *
      * @param table the table of the keys
-     * @param keys the keys
      * @param <K> the key type
      * @param <V> the value type
      * @return an immutable map of those keys that have a value, in the order given
@@ -76,7 +74,6 @@ public sealed class View permits Transaction {
     /**
      * Scans an entire table.
      *
-     * @param table the table
      * @param <K> the key type
      * @param <V> the value type
      * @return the entries in the order of the encoded keys, fetched page by page as the stream is consumed
@@ -88,7 +85,6 @@ public sealed class View permits Transaction {
     /**
      * Scans from the given key to the end of the table.
      *
-     * @param table the table
      * @param from the start key, inclusive
      * @param <K> the key type
      * @param <V> the value type
@@ -101,7 +97,6 @@ public sealed class View permits Transaction {
     /**
      * Scans the keys of a table between two bounds.
      *
-     * @param table the table
      * @param from the start key, inclusive
      * @param to the end key, exclusive
      * @param <K> the key type

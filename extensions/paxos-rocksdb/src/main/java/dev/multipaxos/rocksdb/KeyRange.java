@@ -36,8 +36,6 @@ public final class KeyRange {
      * {@return the keys that start with a prefix} This requires a comparator that sorts these keys bytewise, as
      * RocksDB's default comparator does. A scan throws an {@link IllegalArgumentException} if the comparator rejects or
      * swaps the bounds of the range.
-     *
-     * @param prefix the prefix
      */
     public static KeyRange prefix(byte[] prefix) {
         int length = prefix.length;

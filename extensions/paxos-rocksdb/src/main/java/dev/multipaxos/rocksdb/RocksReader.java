@@ -35,11 +35,7 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
         this.database = database;
     }
 
-    /**
-     * {@return the value of a key in the default family; null if there is none}
-     *
-     * @param key the key
-     */
+    /** {@return the value of a key in the default family; null if there is none} */
     public final byte @Nullable [] get(byte[] key) {
         return get(DEFAULT_FAMILY, key);
     }
@@ -48,7 +44,6 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
      * {@return the value of a key; null if there is none}
      *
      * @param family the column family
-     * @param key the key
      */
     public final synchronized byte @Nullable [] get(String family, byte[] key) {
         checkOpen();

@@ -49,7 +49,6 @@ public abstract class RocksStateMachine<C, R>
      * Applies a command, under the rules of {@link #apply(Context, Object)}.
      *
      * @param at the command's position in the log
-     * @param command the command
      * @param transaction reads and changes the state; valid only during this call
      * @return the result for the caller
      */

@@ -68,11 +68,7 @@ public final class RocksStore {
                 null);
     }
 
-    /**
-     * {@return a store that also has these column families} Missing families are created, and none is ever dropped.
-     *
-     * @param names the names
-     */
+    /** {@return a store that also has these column families} Missing families are created, and none is ever dropped. */
     public RocksStore withFamilies(String... names) {
         Set<String> all = new TreeSet<>(families);
         Collections.addAll(all, names);

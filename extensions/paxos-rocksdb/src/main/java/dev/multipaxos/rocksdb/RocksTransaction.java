@@ -40,12 +40,7 @@ public final class RocksTransaction extends RocksReader {
         super(database);
     }
 
-    /**
-     * Sets the value of a key in the default family.
-     *
-     * @param key the key
-     * @param value the value
-     */
+    /** Sets the value of a key in the default family. */
     public void put(byte[] key, byte[] value) {
         put(DEFAULT_FAMILY, key, value);
     }
@@ -54,18 +49,12 @@ public final class RocksTransaction extends RocksReader {
      * Sets the value of a key.
      *
      * @param family the column family
-     * @param key the key
-     * @param value the value
      */
     public synchronized void put(String family, byte[] key, byte[] value) {
         write(Kind.PUT, family, key, value);
     }
 
-    /**
-     * Deletes a key of the default family, if it exists.
-     *
-     * @param key the key
-     */
+    /** Deletes a key of the default family, if it exists. */
     public void delete(byte[] key) {
         delete(DEFAULT_FAMILY, key);
     }
@@ -74,7 +63,6 @@ public final class RocksTransaction extends RocksReader {
      * Deletes a key, if it exists.
      *
      * @param family the column family
-     * @param key the key
      */
     public synchronized void delete(String family, byte[] key) {
         write(Kind.DELETE, family, key, NO_VALUE);
@@ -96,8 +84,6 @@ public final class RocksTransaction extends RocksReader {
      * Applies the family's merge operator to a key. Throws an {@link IllegalArgumentException} if there is no operator.
      *
      * @param family the column family
-     * @param key the key
-     * @param operand the operand
      */
     public synchronized void merge(String family, byte[] key, byte[] operand) {
         write(Kind.MERGE, family, key, operand);

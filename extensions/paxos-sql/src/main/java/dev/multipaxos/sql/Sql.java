@@ -51,7 +51,6 @@ public interface Sql {
      * During such an upgrade, the transaction is retried if another transaction changes the table before this one
      * commits.
      *
-     * @param table the table name
      * @throws SqlException.Failed if there is no such table
      */
     void relyOn(String table);

@@ -21,7 +21,6 @@ public final class SqlBatch {
      *
      * @param sql as in {@link Sql#update}
      * @param arguments the value for each {@code ?}, as in {@link Sql}
-     * @return this
      */
     public SqlBatch update(String sql, @Nullable Object... arguments) {
         return add(sql, false, arguments);
@@ -32,7 +31,6 @@ public final class SqlBatch {
      *
      * @param sql as in {@link Sql#query}
      * @param arguments the value for each {@code ?}, as in {@link Sql}
-     * @return this
      */
     public SqlBatch query(String sql, @Nullable Object... arguments) {
         return add(sql, true, arguments);
@@ -47,7 +45,6 @@ public final class SqlBatch {
      * Sets how many rows the preceding statement must change or return. If the number differs, the batch has no effect.
      *
      * @param rows the expected number of rows
-     * @return this
      * @throws IllegalStateException if there is no statement yet
      */
     public SqlBatch expectRows(long rows) {

@@ -60,7 +60,6 @@ public final class SqlDatabase implements AutoCloseable {
      * Creates a builder for a member.
      * @param directory the member's data directory; the log is stored in its subdirectory {@code log}, and the database
      *     in {@code sql}
-     * @return a builder
      */
     public static Builder builder(Path directory) {
         return new Builder(directory);
@@ -276,7 +275,6 @@ public final class SqlDatabase implements AutoCloseable {
          * Configures this node as an initial member, like {@link PaxosNode.Builder#member}.
          * @param id this member's id
          * @param initialMembers all initial members, including this one; every initial member must pass the same value
-         * @return this
          */
         public Builder member(int id, Membership initialMembers) {
             node.member(id, initialMembers);
@@ -289,7 +287,6 @@ public final class SqlDatabase implements AutoCloseable {
          * @param name the name of the cluster
          * @param addresses the {@code host:port} of every machine
          * @param ownAddress the address of this machine
-         * @return this builder
          */
         public Builder cluster(String name, List<String> addresses, String ownAddress) {
             if (Files.exists(directory.resolve("IDENTITY")) && !Files.exists(directory.resolve("sql"))) {
@@ -305,7 +302,6 @@ public final class SqlDatabase implements AutoCloseable {
          * Configures this node to join a running cluster, like {@link PaxosNode.Builder#join(Member, String...)}.
          * @param self this member
          * @param seeds the addresses of some members, each as {@code host:port}
-         * @return this
          */
         public Builder join(Member self, String... seeds) {
             node.join(self, seeds);
@@ -317,7 +313,6 @@ public final class SqlDatabase implements AutoCloseable {
          * another timeout. The default is 30 s.
          *
          * @param timeout from 1 ms to 1 day
-         * @return this
          */
         public Builder lockTimeout(Duration timeout) {
             timeouts = new Timeouts(checked("lockTimeout", timeout), timeouts.idle(), timeouts.statement());
@@ -331,7 +326,6 @@ public final class SqlDatabase implements AutoCloseable {
          * 10 s.
          *
          * @param timeout from 1 ms to 1 day
-         * @return this
          */
         public Builder idleLockTimeout(Duration timeout) {
             timeouts = new Timeouts(timeouts.lock(), checked("idleLockTimeout", timeout), timeouts.statement());
@@ -344,7 +338,6 @@ public final class SqlDatabase implements AutoCloseable {
          * limit. The default is 60 s.
          *
          * @param timeout from 1 ms to 1 day
-         * @return this
          */
         public Builder statementTimeout(Duration timeout) {
             timeouts = new Timeouts(timeouts.lock(), timeouts.idle(), checked("statementTimeout", timeout));
@@ -362,7 +355,6 @@ public final class SqlDatabase implements AutoCloseable {
         /**
          * Changes other settings of the node, such as the transport (for TLS), storage, timing, limits or listener.
          * @param settings configures the node's builder
-         * @return this
          */
         public Builder node(Consumer<PaxosNode.Builder<?, ?>> settings) {
             settings.accept(node);

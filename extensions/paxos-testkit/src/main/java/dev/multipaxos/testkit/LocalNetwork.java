@@ -36,7 +36,6 @@ public final class LocalNetwork {
     /**
      * Creates a transport for a node. A node needs a new transport each time it starts.
      *
-     * @param node the node id
      * @return the transport
      */
     public Transport transport(int node) {

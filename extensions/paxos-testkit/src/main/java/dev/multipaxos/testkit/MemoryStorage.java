@@ -135,7 +135,6 @@ public final class MemoryStorage implements DurableStorage {
     /**
      * Makes every read of a group's newest snapshot fail, as if it were on a bad sector. Older snapshots stay readable.
      *
-     * @param group the group
      * @param reason the exception message, or null to let reads succeed again
      * @return false if the group has no snapshot
      */
@@ -146,7 +145,6 @@ public final class MemoryStorage implements DurableStorage {
     /**
      * Corrupts the newest snapshot of a group. The snapshot is still found, but cannot be read.
      *
-     * @param group the group
      * @return false if the group has no snapshot
      */
     public boolean damageSnapshot(int group) {

@@ -352,9 +352,8 @@ public final class Batcher {
     }
 
     /**
-     * Proposes separate batches of keep-alives for all sessions. Log time (the time given by the batches' timestamps)
-     * advances in large steps when it catches up with the wall clock. Without the keep-alives, such a step would expire
-     * the sessions.
+     * Proposes separate batches of keep-alives for all sessions. Log time advances in large steps when it catches up
+     * with the wall clock. Without the keep-alives, such a step would expire the sessions.
      */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();

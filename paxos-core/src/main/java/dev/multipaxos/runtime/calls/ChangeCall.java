@@ -22,8 +22,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private volatile MembershipChange.Progress progress =
             new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has responded yet");
     private volatile boolean cancelled;
-    // The membership's version (the slot of the last membership change) when the event loop first saw the call. The
-    // event loop owns this field and the following fields.
+    // The membership's version when the event loop first saw the call. The event loop owns this field and the following
+    // fields.
     private long base = -1;
     private final PendingChangeLeaders leaders;
     private boolean proposed; // a leader or the log has reported the change as proposed

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
  * until it completes.
  *
- * <p>Owned by the event loop. A query normally runs on the apply thread. If the state machine provides views (immutable
- * images of its state), the query runs on a view, on a separate query thread. A
- * {@link dev.multipaxos.service.RequestService} may respond later, from any thread.
+ * <p>Owned by the event loop. A query normally runs on the apply thread. If the state machine provides views, the query
+ * runs on a view, on a separate query thread. A {@link dev.multipaxos.service.RequestService} may respond later, from
+ * any thread.
  */
 final class ClientQueries {
 

@@ -73,7 +73,6 @@ public final class ClientService {
     private Map<Integer, String> publishedMembers = Map.of(); // the member addresses that were last sent to clients
     private long publishedInstanceId;
 
-    /** The service's collaborators. */
     public record Parts(
             Execution<?, ?> execution,
             Mailbox<? extends CallEvents> mailbox,

@@ -16,9 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Forwards commands from a follower to the leader. The commands are batched into network messages (frames). The
- * receiver of a frame never forwards it to another node. The follower learns the outcome by executing the log. Owned by
- * the event loop.
+ * Forwards commands from a follower to the leader. The commands are batched into frames. The receiver of a frame never
+ * forwards it to another node. The follower learns the outcome by executing the log. Owned by the event loop.
  */
 public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
@@ -48,7 +47,6 @@ public final class Forwarder {
     private boolean isFrameUrgent;
     private long lastId;
 
-    /** The forwarder's collaborators. */
     public record Parts(
             Outbox outbox,
             Batcher batcher,

@@ -20,10 +20,10 @@ import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
- * Obtains a read index for pending reads. The reads that arrive in one iteration (turn) of the event loop share one
- * request. If this node is the leader, the request goes to its own {@link Replica}, the object that runs the Paxos
- * protocol. Otherwise it goes to the leader or to a quorum of members. If the request is refused, the reads are retried
- * with the leader until their deadline. Owned by the event loop.
+ * Obtains a read index for pending reads. The reads that arrive in one turn of the event loop share one request. If
+ * this node is the leader, the request goes to its own {@link Replica}, the object that runs the Paxos protocol.
+ * Otherwise it goes to the leader or to a quorum of members. If the request is refused, the reads are retried with the
+ * leader until their deadline. Owned by the event loop.
  */
 public final class PendingReads {
 

@@ -75,8 +75,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Creates a call with a bookmark, which records the last slot that the caller has seen. The bookmark is advanced to
-     * the command's slot before the result is delivered.
+     * Creates a call with a bookmark. The bookmark is advanced to the command's slot before the result is delivered.
      */
     public ProposeCall(
             RequestBudget requestBudget,

@@ -40,10 +40,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         this.execution = (at, mayRespond) -> runNow(query, at, mayRespond);
     }
 
-    /**
-     * Creates a read that opens a view (an immutable image of the state) on the apply thread, and then queries the view
-     * on a separate thread.
-     */
+    /** Creates a read that opens a view on the apply thread, and then queries the view on a separate thread. */
     public ReadCall(
             RequestBudget requestBudget,
             Freshness freshness,

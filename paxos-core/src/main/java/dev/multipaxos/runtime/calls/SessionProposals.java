@@ -55,9 +55,9 @@ final class SessionProposals {
     private long linkDelayNanos; // as of the last retry
     // The fencing token that identifies this node's current term as leader; 0 if it does not lead.
     private long term;
-    // The lowest sequence number of a command that the log has deferred (not executed); 0 if there is none.
+    // The lowest sequence number of a command that the log has deferred; 0 if there is none.
     private long firstDeferred;
-    // The session's floor (the lowest sequence number whose result is kept) when deferred commands were last resent.
+    // The session's floor when deferred commands were last resent.
     private long resentFrom;
     // Whether an idle session is left to expire instead of being kept alive.
     private boolean lapses;
@@ -189,8 +189,8 @@ final class SessionProposals {
             unnumbered.onSent();
             call.sentWhileShedding(unnumbered.isShedding(nowNanos));
             session.recordSent(nowNanos);
-            // The session's floor is the lowest sequence number whose result is kept. Cap it at this call's number,
-            // because the apply thread may be completing the call right now, which raises the floor.
+            // Cap the session's floor at this call's number, because the apply thread may be completing the call right
+            // now, which raises the floor.
             long floor = Math.min(session.floor(), call.sequence());
             if (floor == call.sequence()) {
                 session.keepAlives().onAcknowledged();

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import java.util.Objects;
 import org.slf4j.Logger;
 
-/** The paths of one outgoing or incoming checkpoint (a snapshot that consists of a storage engine's files). */
+/** The paths of one outgoing or incoming checkpoint. */
 record CheckpointLayout(Path root) {
     private static final Logger LOG = NodeLog.of(CheckpointLayout.class);
 

@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Writes an incoming snapshot directly into the files of a checkpoint (a directory of a storage engine's files). The
- * snapshot consists of a head, the contents of the files, and a trailer. The head ends with the manifest, which lists
- * the files. {@link #position} skips the data that this member already has, so that data is never requested. The files
- * survive {@link #close} and a restart, for the next attempt. Owned by the transfer thread.
+ * Writes an incoming snapshot directly into the files of a checkpoint. The snapshot consists of a head, the contents of
+ * the files, and a trailer. The head ends with the manifest, which lists the files. {@link #position} skips the data
+ * that this member already has, so that data is never requested. The files survive {@link #close} and a restart, for
+ * the next attempt. Owned by the transfer thread.
  */
 public final class IncomingCheckpoint implements SnapshotStore.Writer {
     private static final Logger LOG = NodeLog.of(IncomingCheckpoint.class);

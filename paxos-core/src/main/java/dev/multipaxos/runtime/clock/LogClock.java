@@ -238,8 +238,8 @@ public final class LogClock {
     /**
      * Returns whether the timestamps come from old slots that this node is executing to catch up. A leader's current
      * timestamps advance at the rate of this clock, whereas the timestamps of old slots generally do not. The
-     * difference matters in a quiescent (idle) group: if this clock adopted an old timestamp there, a new timestamp
-     * might never arrive to correct the clock.
+     * difference matters in a quiescent group: if this clock adopted an old timestamp there, a new timestamp might
+     * never arrive to correct the clock.
      */
     private boolean isCatchingUp(long log) {
         return uncappedMillis != null

@@ -15,12 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The validated configuration of a member that has its own address: a standalone node, or the catalog of a host.
  *
- * @param node the node's id
  * @param group the node's group
  * @param membership the initial members
  * @param bind the listen address
- * @param storage the durable storage
- * @param transport the network transport
  * @param timing the timeouts and intervals
  * @param limits the size limits
  * @param retention the snapshot and log retention settings
@@ -29,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param forgetsRefusal whether to start even if the storage contains a record that the other members refused this data
  *     directory
  * @param listener receives the node's events
- * @param stateMachine the replicated state machine
  * @param commands the codec for commands
  * @param results the codec for results
  * @param joinConfig how the node joins an existing cluster; null if it starts as an initial member

@@ -50,7 +50,7 @@ public interface Environment {
      */
     JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop);
 
-    /** {@return the threads that run queries on views (immutable images of the state)} */
+    /** {@return the threads that run queries on views} */
     Executor queryThreads();
 
     /**

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 
 /**
  * Runs the state machine: executes chosen slots in order, and runs each read as soon as its slot is executed. The event
- * loop queues tasks, and passes them to the apply thread once per loop iteration (turn). The apply thread reports its
- * progress by publishing the number of the last executed slot.
+ * loop queues tasks, and passes them to the apply thread once per turn. The apply thread reports its progress by
+ * publishing the number of the last executed slot.
  *
  * <p>The event loop limits the size of the queue: the loop stops accepting values from the network while {@link
  * #backlogBytes} is too large.
@@ -208,7 +208,7 @@ public final class Applier implements Job {
     private volatile long executed; // written only by the apply thread
     private volatile ApplyProgress progress = ApplyProgress.NONE; // written only by the apply thread
     private long queuedUpTo; // the last slot that was queued; owned by the loop
-    private long checkedSlot = -1; // the last executed slot at the last sweep that found work; owned by the loop
+    private long checkedSlot = -1; // the last executed slot at the last check that found work; owned by the loop
 
     // The following fields are owned by the apply thread.
     private @Nullable List<Task> leftOver; // tasks that were taken from the queue, but not run yet
@@ -331,7 +331,7 @@ public final class Applier implements Job {
         tasks.add(new Capture(writer, above));
     }
 
-    /** {@return whether this node is a witness, which stores only the log and other members' snapshots} */
+    /** {@return whether this node is a witness} */
     public boolean isWitness() {
         return snapshots.execution().isWitness();
     }

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * The complete replicated state as of one slot. It is written to a snapshot while later slots are executed.
  *
  * @param slot the last executed slot
- * @param sessions the session table
  * @param levels the feature levels that all members support
  * @param members the membership according to the log; null if the membership has never changed
  * @param instanceId the instance id of the cluster
@@ -57,7 +56,6 @@ public record CapturedState(
      * Writes the snapshot as a stream, so that only the captured state itself is held in memory.
      *
      * @param out the destination, which must be buffered
-     * @param bootstrapConfig the bootstrap configuration
      * @param nowMillis the wall-clock time
      * @throws IOException if {@code out} or the state machine fails
      */

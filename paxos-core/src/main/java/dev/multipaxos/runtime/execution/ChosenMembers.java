@@ -27,11 +27,7 @@ public final class ChosenMembers {
     private volatile Register now;
     private Register stored; // the membership in the state machine's own store, if it has one
 
-    /**
-     * Starts with the membership of an empty log.
-     *
-     * @param initialMembers the initial members
-     */
+    /** Starts with the membership of an empty log. */
     public ChosenMembers(Configuration initialMembers) {
         this.initial = Register.founded(initialMembers);
         this.now = initial;

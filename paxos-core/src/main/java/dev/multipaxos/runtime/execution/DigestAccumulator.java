@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 /**
  * Divides the log into intervals, and computes digests (hashes) of the state machine's results and state for each
  * interval. Members compare these digests to detect divergence ({@code docs/decisions/0043-copies-that-differ.md}). The
- * boundaries of the intervals follow from log time (the timestamps of the batches), and so are the same on every
- * member.
+ * boundaries of the intervals follow from log time, and so are the same on every member.
  *
  * <p>Owned by the apply thread.
  */

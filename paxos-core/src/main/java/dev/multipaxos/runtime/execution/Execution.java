@@ -42,9 +42,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes chosen values by updating log time (the time given by the batches' timestamps), the sessions and the state
- * machine, in this order ({@code docs/internals/protocol.md} §10). An instance is used first by the journal replay and
- * then by the apply thread, never by both at once.
+ * Executes chosen values by updating log time, the sessions and the state machine, in this order ({@code
+ * docs/internals/protocol.md} §10). An instance is used first by the journal replay and then by the apply thread, never
+ * by both at once.
  *
  * <p>The interrupt flag is cleared after each call into the application, because Java closes a file channel when an
  * interrupted thread reads or writes it.
@@ -151,10 +151,7 @@ public final class Execution<C, R> implements SlotExecution {
         return service != null;
     }
 
-    /**
-     * Makes queries run on the views (immutable images of the state) of a {@link ViewStateMachine}. Must be called
-     * before the apply thread starts.
-     */
+    /** Makes queries run on the views of a {@link ViewStateMachine}. Must be called before the apply thread starts. */
     public void enableViews(QueryRunner by) {
         queryRunner = by;
     }
@@ -188,7 +185,7 @@ public final class Execution<C, R> implements SlotExecution {
         return type.isInstance(layer);
     }
 
-    /** {@return whether this node is a witness, which keeps only the log} */
+    /** {@return whether this node is a witness} */
     public boolean isWitness() {
         return stateMachine.wrapped() instanceof Stateless;
     }
@@ -475,9 +472,8 @@ public final class Execution<C, R> implements SlotExecution {
 
     private Snapshot snapshot(long slot) {
         Snapshot snapshot = stateMachine.snapshot();
-        // A checkpoint (a snapshot made of the store's files) lets the journal be trimmed up to this slot, but a
-        // restart deletes the checkpoint. The node can then recover the slot only from the state machine's own store,
-        // so the slot must already be durable there.
+        // A checkpoint lets the journal be trimmed up to this slot, but a restart deletes the checkpoint. The node can
+        // then recover the slot only from the state machine's own store, so the slot must already be durable there.
         if (snapshot instanceof CapturedCheckpoint checkpoint
                 && durable instanceof CheckpointStateMachine
                 && durableSlot() < slot) {

@@ -31,7 +31,6 @@ import java.util.function.Consumer;
  * members. Owned by the event loop, except for {@link #serve}.
  */
 public final class FeedService {
-    /** The collaborators of this class. */
     public record Parts(
             FeedLog log,
             MetadataProposer proposer,

@@ -28,7 +28,6 @@ import org.slf4j.Logger;
  * event loop.
  */
 public final class LogBackfill {
-    /** The collaborators of this class. */
     public record Parts(
             FeedLog log, Driver driver, JournalQueue journal, TransferJob transfers, LogPeers peers, TurnClock clock) {}
 

@@ -18,7 +18,6 @@ import java.util.function.Supplier;
 
 /** Exchanges the messages of the change feed with the other members. Owned by the event loop. */
 public final class LogPeers {
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Mailbox<? extends CallEvents> mailbox,

@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdminService implements AdminHandler {
 
-    /** The collaborators of this class. */
     record Parts(
             Mailbox<EventDispatcher> mailbox,
             JournalQueue storage,

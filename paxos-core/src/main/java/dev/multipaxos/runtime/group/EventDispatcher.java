@@ -66,7 +66,6 @@ import org.slf4j.Logger;
 /** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
 public final class EventDispatcher implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
 
-    /** The collaborators of this class. */
     record Parts(
             Replica replica,
             Driver driver,

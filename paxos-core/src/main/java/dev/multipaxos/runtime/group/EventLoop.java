@@ -58,7 +58,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventLoop {
 
-    /** The collaborators of this class. */
     record Parts(
             Driver driver,
             Mailbox<EventDispatcher> mailbox,

@@ -171,7 +171,6 @@ public final class GroupAssembly {
      * @param recoveredState the state recovered from the storage
      * @param execution the state machine after the replay
      * @param slots executes slots on the state machine
-     * @param mailbox the event loop's mailbox
      * @param status supplies the member's status for operators
      */
     GroupAssembly(

@@ -48,7 +48,6 @@ import org.slf4j.Logger;
 /** Decodes frames from other members and dispatches them. Owned by the event loop. */
 final class PeerMessageDispatcher implements PeerFrames {
 
-    /** The collaborators of this class. */
     record Parts(
             Replica replica,
             Driver driver,

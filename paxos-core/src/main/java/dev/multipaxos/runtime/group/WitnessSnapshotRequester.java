@@ -8,12 +8,11 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
 /**
- * Requests a snapshot from the leader when a witness (a member without a state machine) needs one. A witness needs a
- * snapshot in order to truncate its log, but cannot create snapshots itself. Owned by the event loop.
+ * Requests a snapshot from the leader when a witness needs one. A witness needs a snapshot in order to truncate its
+ * log, but cannot create snapshots itself. Owned by the event loop.
  */
 final class WitnessSnapshotRequester {
 
-    /** The collaborators of this class. */
     record Parts(Outbox outbox, Handshake handshake, Snapshots snapshots) {}
 
     private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;

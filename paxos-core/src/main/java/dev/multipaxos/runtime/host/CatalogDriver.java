@@ -41,11 +41,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
- * adds the host as a member of the catalog, announces that the host has started, and reports completed work. It
- * upgrades the catalog's format and removes retired hosts. It requests new replicas for a group if the group has too
- * few, or if they are badly spread over the zones. If the catalog's node stops, the host stops. Owned by the host's
- * event loop.
+ * Runs this host's node of the catalog. This class also adds the host as a member of the catalog, announces that the
+ * host has started, and reports completed work. It upgrades the catalog's format and removes retired hosts. It requests
+ * new replicas for a group if the group has too few, or if they are badly spread over the zones. If the catalog's node
+ * stops, the host stops. Owned by the host's event loop.
  */
 final class CatalogDriver implements PooledGroup {
 
@@ -106,7 +105,7 @@ final class CatalogDriver implements PooledGroup {
         node.assembly().mailbox().wakeBy(this::requestTurn);
     }
 
-    /** Runs one iteration (turn) of the node's event loop, if the node has requested a turn or a tick has passed. */
+    /** Runs one turn of the node's event loop, if the node has requested a turn or a tick has passed. */
     void turn(boolean isTick) {
         if (!wakeRequested && !isTick) {
             return;
@@ -159,8 +158,8 @@ final class CatalogDriver implements PooledGroup {
     }
 
     /**
-     * Throws if this host is configured as a witness although the catalog assigns it full replicas (replicas with a
-     * state machine). The groups may depend on the state of those replicas.
+     * Throws if this host is configured as a witness although the catalog assigns it full replicas. The groups may
+     * depend on the state of those replicas.
      */
     void checkRole() {
         if (host.settings().isWitness() && host.catalog().hasFullReplicas(host.self())) {

@@ -54,7 +54,7 @@ final class Clients {
      */
     private static final int PENDING_LOOKUPS_MAX = 16_384;
 
-    /** A lookup of a group name that is not in this host's copy of the catalog (the replicated list of groups). */
+    /** A lookup of a group name that is not in this host's copy of the catalog. */
     private record PendingLookup(long connection, ClientMessage.Locate locate) {}
 
     /** The requests of one connection to one group. */

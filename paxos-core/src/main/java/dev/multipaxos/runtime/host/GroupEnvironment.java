@@ -106,8 +106,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Creates the group's clock, which relies on the host to detect pauses of the process. A quiescent (idle) group
-     * reads its clock too rarely to detect them itself.
+     * Creates the group's clock, which relies on the host to detect pauses of the process. A quiescent group reads its
+     * clock too rarely to detect them itself.
      */
     @Override
     public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable requestSessions) {
@@ -154,8 +154,8 @@ final class GroupEnvironment implements Environment {
     }
 
     /**
-     * Renewing an idle session would keep the group from becoming quiescent (idle). The session is therefore renewed
-     * only if the state machine handles the end of sessions.
+     * Renewing an idle session would keep the group from becoming quiescent. The session is therefore renewed only if
+     * the state machine handles the end of sessions.
      */
     @Override
     public boolean renewsIdleSession() {

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Opens and deletes groups so that this host matches the catalog. The catalog is the replicated list of all groups and
- * their placements; a placement is a group's replica on one host. Owned by the loop; any thread may look up a group.
+ * Opens and deletes groups so that this host matches the catalog. Owned by the loop; any thread may look up a group.
  */
 final class GroupReconciler {
 
@@ -176,10 +175,9 @@ final class GroupReconciler {
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
         // After a restore from a backup, the catalog assigns replicas to this host, but does not know the host's
-        // storage id (the random id of its data directory) yet. These replicas must not open until the host has
-        // registered that id. Otherwise the host could vote, be restored a second time, and vote again without
-        // remembering its promises. Once the id is registered, the catalog refuses a host that was restored again,
-        // because each restore creates a new storage id.
+        // storage id yet. These replicas must not open until the host has registered that id. Otherwise the host could
+        // vote, be restored a second time, and vote again without remembering its promises. Once the id is registered,
+        // the catalog refuses a host that was restored again, because each restore creates a new storage id.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
@@ -260,8 +258,8 @@ final class GroupReconciler {
     }
 
     /**
-     * Deletes the stores (state machine databases) of replicas that are no longer on this host. Each replica's part of
-     * the journal is deleted before its store, so that a restart never opens a half-deleted store.
+     * Deletes the stores of replicas that are no longer on this host. Each replica's part of the journal is deleted
+     * before its store, so that a restart never opens a half-deleted store.
      */
     private void deleteOrphanedStores(Set<Integer> open) {
         Set<Integer> live = liveStores();

@@ -7,7 +7,7 @@ import dev.multipaxos.wire.client.ClientCodec;
 
 /**
  * The transport of a group's node. It reaches a member over the connection to that member's host. The connections
- * between hosts are maintained by the node of the catalog, the group in which every host is a member.
+ * between hosts are maintained by the node of the catalog.
  */
 record GroupTransport(int self, int group, HostTransport transport) implements Transport {
 

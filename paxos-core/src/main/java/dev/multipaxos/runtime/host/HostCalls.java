@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the application's requests to a host: changes to the catalog (the replicated list of hosts and groups), and
- * calls to groups that are not open yet. No method blocks, and futures are completed on callback threads. Thread-safe.
+ * Handles the application's requests to a host: changes to the catalog, and calls to groups that are not open yet. No
+ * method blocks, and futures are completed on callback threads. Thread-safe.
  */
 public final class HostCalls {
 

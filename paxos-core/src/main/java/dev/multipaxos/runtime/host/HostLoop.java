@@ -39,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that runs the protocol for all groups of a host. Each iteration of the loop, called a turn, drains
- * the mailbox and lets every group with new input process that input. The loop then pushes the output of all groups
- * together, with one handoff to the disk, one handoff to the state machines, and one network flush.
+ * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox and lets every group
+ * with new input process that input. The loop then pushes the output of all groups together, with one handoff to the
+ * disk, one handoff to the state machines, and one network flush.
  */
 final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
@@ -105,7 +105,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     // The number of messages in this turn that took the fast path (SlotPath).
     private int shortFrames;
     private boolean isDiskHealthy = true;
-    private long visitNanos; // The time between two visits (periodic checks) of a group.
+    private long visitNanos; // The time between two visits of a group.
     private long wokenEpoch;
     private long applyBytes; // The backlog of all state machines, in bytes.
     private DiskSpace.Level spaceLevel = DiskSpace.Level.PLENTY;
@@ -307,8 +307,8 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     /**
-     * Passes a frame (an encoded message) to its group. Frames from a host are ignored until the node of the catalog
-     * (the group of all hosts) has accepted a heartbeat from that host.
+     * Passes a frame to its group. Frames from a host are ignored until the node of the catalog has accepted a
+     * heartbeat from that host.
      */
     void onFrame(int from, Envelope address, Bytes frame) {
         peers.onTraffic(from);

@@ -284,10 +284,7 @@ public final class HostRuntime {
         return loop.groupReconciler().all();
     }
 
-    /**
-     * {@return this host's node of the catalog} The catalog is the group that lists all hosts and groups. This node
-     * owns the host's identity, connections and disk.
-     */
+    /** {@return this host's node of the catalog} This node owns the host's identity, connections and disk. */
     public GroupRuntime<?, ?> catalogNode() {
         return parts.catalogNode();
     }
@@ -351,7 +348,7 @@ public final class HostRuntime {
 
     // ---- manual steps. An exception stops the host permanently. To simulate a crash, discard the host.
 
-    /** {@return whether events are waiting for the next iteration (turn) of the event loop} */
+    /** {@return whether events are waiting for the next turn of the event loop} */
     public boolean hasEvents() {
         return parts.mailbox().hasEvents();
     }

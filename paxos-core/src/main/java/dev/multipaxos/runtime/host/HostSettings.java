@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param membership the initial hosts; empty if the host joins
  * @param joinConfig how the host joins a running cluster; null if it starts as an initial host
  * @param bind the listen address
- * @param storage the durable storage
- * @param transport the network transport
  * @param timing the timeouts and intervals
  * @param limits the size limits, shared by all groups
  * @param retention the snapshot and log retention settings

@@ -16,10 +16,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport that all groups of a host share. The node of the catalog (the group in which every host is a member)
- * uses this transport as a standalone node would: that node performs handshakes, admits peers and opens connections.
- * Host heartbeats and the frames (encoded messages) of other groups are filtered out of the incoming traffic and passed
- * to the host's event loop.
+ * The transport that all groups of a host share. The node of the catalog uses this transport as a standalone node
+ * would: that node performs handshakes, admits peers and opens connections. Host heartbeats and the frames of other
+ * groups are filtered out of the incoming traffic and passed to the host's event loop.
  */
 final class HostTransport implements Transport {
 

@@ -43,9 +43,9 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * A group's replica on this host, also called a placement. An instance is created when the catalog (the replicated list
- * of groups) assigns the replica to this host. The instance first waits until it is allowed to open. It then opens,
- * runs and finally stops. Owned by the host's event loop, except where stated otherwise.
+ * A group's replica on this host, also called a placement. An instance is created when the catalog assigns the replica
+ * to this host. The instance first waits until it is allowed to open. It then opens, runs and finally stops. Owned by
+ * the host's event loop, except where stated otherwise.
  *
  * @param <S> the state machine type
  * @param <C> the command type
@@ -182,8 +182,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * Schedules a turn (an iteration of the group's event loop) without waking the host's loop. Returns false if a turn
-     * was already scheduled.
+     * Schedules a turn of the group's event loop without waking the host's loop. Returns false if a turn was already
+     * scheduled.
      */
     boolean enqueue() {
         boolean isNew = !isScheduled.get() && isScheduled.compareAndSet(false, true);
@@ -401,8 +401,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     // ---- turns
 
     /**
-     * Passes a frame (an encoded message) to the group's node. The frame is dropped if it is addressed to an earlier
-     * placement of the group on this host, or if the local catalog does not list the sender yet. The sender retries.
+     * Passes a frame to the group's node. The frame is dropped if it is addressed to an earlier placement of the group
+     * on this host, or if the local catalog does not list the sender yet. The sender retries.
      */
     void onFrame(int fromHost, Envelope address, Bytes frame) {
         RunningGroup run = running;
@@ -427,8 +427,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * Handles a change in host reachability. Schedules a visit, in which the host checks the group and gives it timer
-     * ticks. If the group has no reachable leader, the visit happens as soon as possible.
+     * Handles a change in host reachability. Schedules a visit. If the group has no reachable leader, the visit happens
+     * as soon as possible.
      */
     void onHostsChanged() {
         int leader = view.leader();
@@ -471,7 +471,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                         .mayOfferTo(to.member(), to.host() == entry.preferred(), loop.nowNanos());
     }
 
-    /** Like {@link #transferLeadership}, but only if the other member turns out to be no less fit to lead than this one. */
+    /**
+     * Like {@link #transferLeadership}, but only if the other member turns out to be no less fit to lead than this one.
+     */
     void offerLeadership(Placement to) {
         RunningGroup run = running;
         if (run != null) {

@@ -39,10 +39,7 @@ final class Peer {
         return outgoingClaims;
     }
 
-    /**
-     * {@return the state that the peer last reported} If no heartbeat has arrived yet, the state's boot count (the
-     * number of times the peer has started) is 0.
-     */
+    /** {@return the state that the peer last reported} If no heartbeat has arrived yet, the state's boot count is 0. */
     HostHeartbeat.Sender lastStatus() {
         return lastStatus;
     }

@@ -165,10 +165,7 @@ final class Peers {
         }
     }
 
-    /**
-     * Sends a heartbeat to every connected host. The heartbeat carries any new claims, which announce the groups that
-     * this host leads.
-     */
+    /** Sends a heartbeat to every connected host. The heartbeat carries any new claims. */
     void sendHeartbeats(long load, boolean canLead) {
         if (canLead != couldLead) {
             couldLead = canLead;
@@ -203,8 +200,8 @@ final class Peers {
     }
 
     /**
-     * {@return whether this host's node of the catalog (the group of all hosts) accepts a frame from another host} That
-     * node also records how far that host's journal has advanced.
+     * {@return whether this host's node of the catalog accepts a frame from another host} That node also records how
+     * far that host's journal has advanced.
      */
     private boolean admits(Envelope envelope) {
         GroupAssembly catalog = host.catalogNode().assembly();

@@ -20,10 +20,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a group's replica needs timer ticks, and when it may be quiescent (get no ticks and send no messages).
- * The replica receives ticks only while work is pending or data is missing. While a group is quiescent, its leader
- * sends no heartbeats. Instead, the heartbeats between the hosts show that the leader is alive. These host heartbeats
- * carry a claim, which announces that the sending host leads the group.
+ * Decides when a group's replica needs timer ticks, and when it may be quiescent. The replica receives ticks only while
+ * work is pending or data is missing. While a group is quiescent, its leader sends no heartbeats. Instead, the
+ * heartbeats between the hosts show that the leader is alive. These host heartbeats carry a claim, which announces that
+ * the sending host leads the group.
  *
  * <p>This class affects only liveness, for two reasons. First, a claim reaches the replica as an ordinary heartbeat
  * that the leader could have sent itself. Second, safety never depends on ticks. Owned by the loop.
@@ -92,8 +92,8 @@ final class Quiescence {
     /**
      * Tells the node which members are witnesses, so that it neither transfers leadership to them nor awaits their
      * digests. The role is passed in a {@link Contact}, which replaces an earlier contact only if it has a higher boot
-     * count (number of starts). A witness can become a full host (one that runs state machines), but not the reverse. A
-     * witness is therefore given boot count 1, and a full host boot count 2.
+     * count. A witness can become a full host (one that runs state machines), but not the reverse. A witness is
+     * therefore given boot count 1, and a full host boot count 2.
      */
     private void learnRole(Placement other) {
         boolean isWitness = catalog.isWitness(other.host());

@@ -16,10 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a group's membership to match the catalog, which lists the group's placements (its replicas on the hosts).
- * The group's current leader makes the change, and needs no state of its own to do so. The catalog gives each requested
- * change a higher number than the last, and the group's log records that number with the change. A leader with an
- * outdated catalog therefore sees that the log already has a later change, and does not undo it.
+ * Changes a group's membership to match the catalog, which lists the group's placements. The group's current leader
+ * makes the change, and needs no state of its own to do so. The catalog gives each requested change a higher number
+ * than the last, and the group's log records that number with the change. A leader with an outdated catalog therefore
+ * sees that the log already has a later change, and does not undo it.
  */
 final class ReplicaMover {
 

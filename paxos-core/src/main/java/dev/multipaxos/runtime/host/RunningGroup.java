@@ -17,14 +17,13 @@ import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group from the moment it is open until it stops. This class decides which kind of turn (event loop iteration) the
- * group runs, and passes the turn's output to the host's threads. It also decides when the group needs its next visit
- * (the periodic check that runs ticks and enforces deadlines). Owned by the loop.
+ * A group from the moment it is open until it stops. This class decides which kind of turn the group runs, and passes
+ * the turn's output to the host's threads. It also decides when the group needs its next visit. Owned by the loop.
  */
 final class RunningGroup {
     /**
-     * A group is calm if its only remaining work is to execute slots that total less than this many bytes. The backlog
-     * of a calm group is not added to the host's backlog.
+     * A group has only apply work if all that remains is to execute slots that total less than this many bytes. The
+     * backlog of such a group is not added to the host's backlog.
      */
     private static final int FEW_BYTES = 8 << 10;
 
@@ -270,9 +269,9 @@ final class RunningGroup {
     }
 
     /**
-     * Passes a turn's output to the host's threads, and updates the group's status and backlog. If the group is calm
-     * (see {@link #FEW_BYTES}), the apply thread does not wake the loop merely to report that the group's slots have
-     * been executed.
+     * Passes a turn's output to the host's threads, and updates the group's status and backlog. If the group has only
+     * apply work (see {@link #FEW_BYTES}), the apply thread does not wake the loop merely to report that the group's
+     * slots have been executed.
      */
     private void afterTurn(boolean hasOnlyApplyWork) {
         apply.wakeLoop(!hasOnlyApplyWork);

@@ -17,10 +17,10 @@ import dev.multipaxos.wire.peer.Envelope;
 /**
  * The fast path for replicating the slots of one group on a busy host. It exists while the group is <i>steady</i>: the
  * group has a stable leader and no membership change in progress, and its only work is to replicate commands. Proposals
- * and votes then go straight to the {@link Driver}, without a turn (a full iteration) of the group's event loop. The
- * {@link ProposalWindow} limits how many groups propose at once. A leader runs one turn for each slot, when that window
- * admits its group. A follower runs one turn every few slots, and executes those slots together. Any input other than
- * this replication causes an ordinary turn, after which the group may leave this path. Owned by the loop.
+ * and votes then go straight to the {@link Driver}, without a full turn of the group's event loop. The {@link
+ * ProposalWindow} limits how many groups propose at once. A leader runs one turn for each slot, when that window admits
+ * its group. A follower runs one turn every few slots, and executes those slots together. Any input other than this
+ * replication causes an ordinary turn, after which the group may leave this path. Owned by the loop.
  */
 final class SlotPath implements ProposalWindow.Group {
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes proposals, votes and heartbeats directly to the groups that are on the fast path ({@link SlotPath}). This
- * class makes the checks that are the same for all groups. Any frame (encoded message) that it declines takes the
- * ordinary path, which reports invalid frames. Owned by the loop.
+ * class makes the checks that are the same for all groups. Any frame that it declines takes the ordinary path, which
+ * reports invalid frames. Owned by the loop.
  */
 final class SlotPaths implements PeerFrames {
     private static final int CAPACITY = 1 << 14;

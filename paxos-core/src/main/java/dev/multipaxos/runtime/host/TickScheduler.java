@@ -26,7 +26,7 @@ final class TickScheduler {
         private long excusedUntil; // While isExcused is set, no visit is needed before this time.
         private boolean isExcused;
         private boolean isSummoned; // Whether the next visit must not be skipped.
-        // Whether the group was calm (had only a few slots left to execute) after it last processed input.
+        // Whether the group had only apply work after it last processed input.
         private boolean hasOnlyApplyWork;
         private long busySince;
         private long nanos; // The time at which the group was queued, or at which its alarm is due.
@@ -45,11 +45,14 @@ final class TickScheduler {
 
     /**
      * The maximum number of consecutive visits that a group skips while it keeps choosing values. The limit does not
-     * apply to a calm group (one that has only a few slots left to execute).
+     * apply to a group that has only a few slots left to execute.
      */
     private static final int BUSY_VISITS = 8;
 
-    /** The number of election timeouts for which a calm group waits for another command before it becomes quiescent. */
+    /**
+     * The number of election timeouts for which a group with only apply work waits for another command before it
+     * becomes quiescent.
+     */
     private static final int LINGER_ELECTIONS = 4;
 
     /** The maximum delay of an alarm, so that a clock adjustment is eventually noticed. */
@@ -93,7 +96,7 @@ final class TickScheduler {
      * ticks for now.
      *
      * @param hasGrown whether the group has cast a vote or has learned that a value is chosen
-     * @param slackNanos how long the group can safely go without a visit; 0 if it is not calm
+     * @param slackNanos how long the group can safely go without a visit; 0 unless it has only apply work
      */
     void turned(Place place, boolean hasGrown, long slackNanos) {
         if (place.hasOnlyApplyWork || !place.isAwake) {

@@ -41,9 +41,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     /** The callbacks to the event loop. */
     public interface Context {
 
-        /**
-         * {@return whether no work is in flight apart from the work of the current turn (iteration) of the event loop}
-         */
+        /** {@return whether no work is in flight apart from the work of the current turn of the event loop} */
         boolean hasNoOtherWork();
 
         /** Passes this turn's work to the other threads, so that they continue while the loop waits for the disk. */

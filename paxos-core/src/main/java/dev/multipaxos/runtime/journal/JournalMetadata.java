@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
- * deleted. The protocol's part of this state is the promise, the end of the chosen prefix (the slot up to which all
- * slots are chosen), and the slot of the last installed snapshot. The rest is held in runtime records: the storage ids
- * and addresses of the peers, whether the other initial members have confirmed this node's storage id, and the maximum
- * duration of granted leases. Owned by the thread that reads or writes the journal.
+ * deleted. The protocol's part of this state is the promise, the end of the chosen prefix, and the slot of the last
+ * installed snapshot. The rest is held in runtime records: the storage ids and addresses of the peers, whether the
+ * other initial members have confirmed this node's storage id, and the maximum duration of granted leases. Owned by the
+ * thread that reads or writes the journal.
  */
 public final class JournalMetadata {
     /** Further ranges of intact slots are forgotten, and those slots are checked or copied again after a restart. */

@@ -60,9 +60,8 @@ public abstract class JournalQueue implements Driver.Journal {
     }
 
     /**
-     * Appends a runtime record (a record that is not part of the protocol) after all earlier records. {@link
-     * JournalEvents#onNoted} is called when the record is durable. That may take a while, because this method requests
-     * no sync.
+     * Appends a runtime record after all earlier records. {@link JournalEvents#onNoted} is called when the record is
+     * durable. That may take a while, because this method requests no sync.
      */
     public void note(RuntimeRecord record, Ballot promised) {
         addSlowTask(() -> writer.note(record, promised));

@@ -72,7 +72,7 @@ public final class JournalWriter {
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
     private @Nullable LoopEvent<JournalEvents> afterBackfill; // sent after the next sync
 
-    // The number of appended protocol records. Runtime records, which are not part of the protocol, are not counted.
+    // The number of appended protocol records. Runtime records are not counted.
     private long appended;
     private boolean syncRequested; // a sync was requested
     private boolean unsynced;

@@ -160,7 +160,6 @@ public final class SharedWrites {
      * Creates an instance without groups.
      *
      * @param storageThread the queue that the storage thread reads
-     * @param mailbox the event loop's mailbox
      * @param writingNanos supplies the duration of the storage thread's current write
      */
     public SharedWrites(BatchQueue<JournalWrites> storageThread, Mailbox<?> mailbox, LongSupplier writingNanos) {

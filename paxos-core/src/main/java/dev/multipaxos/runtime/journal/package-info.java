@@ -1,8 +1,8 @@
 /**
- * The runtime's access to the journal (write-ahead log). Start with {@link
- * dev.multipaxos.runtime.journal.JournalWriter} and {@link dev.multipaxos.runtime.journal.JournalJob}, which drives the
- * writer. {@link dev.multipaxos.runtime.journal.JournalMetadata} holds the state that is rewritten before truncation,
- * and {@link dev.multipaxos.runtime.journal.LogReader} serves lagging members.
+ * The runtime's access to the journal. Start with {@link dev.multipaxos.runtime.journal.JournalWriter} and {@link
+ * dev.multipaxos.runtime.journal.JournalJob}, which drives the writer. {@link
+ * dev.multipaxos.runtime.journal.JournalMetadata} holds the state that is rewritten before truncation, and {@link
+ * dev.multipaxos.runtime.journal.LogReader} serves lagging members.
  * <p>Callers must not send a message that depends on a record until the writer reports the record as durable.
  */
 @NullMarked

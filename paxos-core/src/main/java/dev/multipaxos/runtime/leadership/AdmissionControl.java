@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdmissionControl {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Driver driver,

@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FitnessReports {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Outbox outbox,

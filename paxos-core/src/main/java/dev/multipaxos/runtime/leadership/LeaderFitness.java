@@ -22,11 +22,7 @@ import org.slf4j.Logger;
  */
 public final class LeaderFitness {
 
-    /**
-     * The collaborators of this class.
-     *
-     * @param isBehind whether a backlog keeps this member from accepting values
-     */
+    /** @param isBehind whether a backlog keeps this member from accepting values */
     public record Parts(Replica replica, AddressBook addresses, Leadership leadership, BooleanSupplier isBehind) {}
 
     private static final Logger LOG = NodeLog.of(LeaderFitness.class);

@@ -13,7 +13,6 @@ import dev.multipaxos.wire.Contact;
  */
 public final class LeaderPriority {
 
-    /** The collaborators of this class. */
     public record Parts(Replica replica, AddressBook addresses, FitnessReports fitness) {}
 
     /** The node must have been able to lead for this many election timeouts before it asks. */

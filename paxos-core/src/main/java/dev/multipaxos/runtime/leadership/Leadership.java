@@ -27,7 +27,6 @@ import org.slf4j.Logger;
  */
 public final class Leadership implements PendingProposals.Target {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Batcher batcher,

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeadershipTransfers {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Driver driver,

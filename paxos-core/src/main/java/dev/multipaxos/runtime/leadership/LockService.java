@@ -23,11 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * for all lock commands. Owned by the event loop, except for {@link #serve}.
  */
 public final class LockService {
-    /**
-     * The collaborators of this class.
-     *
-     * @param requestBudget a budget that the application's calls do not use
-     */
+    /** @param requestBudget a budget that the application's calls do not use */
     public record Parts(
             GroupLocks locks,
             ClusterFeatureLevels levels,

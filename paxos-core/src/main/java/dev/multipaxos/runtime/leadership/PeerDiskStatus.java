@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerDiskStatus {
 
-    /** The collaborators of this class. */
     public record Parts(Outbox outbox, Handshake handshake, Supplier<Set<Integer>> connected) {}
 
     /** The number of repeat intervals after which a report expires. */

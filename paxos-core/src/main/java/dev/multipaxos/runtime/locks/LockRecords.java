@@ -24,8 +24,8 @@ final class LockRecords {
     }
 
     /**
-     * {@return the highest number that was assigned as a fencing token or as the version of a caller's claim} A claim
-     * is a caller's place in the queue of a lock. Tokens and versions come from one counter.
+     * {@return the highest number that was assigned as a fencing token or as the version of a caller's claim} Tokens
+     * and versions come from one counter.
      */
     long version() {
         return number(VERSION);

@@ -56,8 +56,8 @@ public final class LockRules {
             return LockReply.of(0);
         }
         // Each claim (a caller's place in a lock's queue) has a version, and versions also serve as fencing tokens.
-        // Versions are derived from log time, the time given by the log's timestamps. After a restore from a backup,
-        // new tokens are therefore higher than all old ones, even those that the backup lacks.
+        // Versions are derived from log time. After a restore from a backup, new tokens are therefore higher than all
+        // old ones, even those that the backup lacks.
         long version = Math.max(records.version() + 1, logTimeMillis * VERSIONS_PER_MILLI);
         LockQueue queue = records.queue(request.name());
         if (!change(queue, request, version)) {

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * even after their sender crashes ({@link Message.Binding}). Such a message is sent only when all previously appended
  * records are durable. All other messages are sent immediately ({@code docs/internals/protocol.md} §2). The running
  * node, the simulator and the tests all use this class, so the tests exercise the production code.
- * <p>A turn (one iteration of the event loop) consists of any number of calls to {@link #handle} and {@link #durable},
- * followed by one {@link #endTurn}. Not thread-safe: one thread owns the driver, and the driver calls the journal, the
- * network and the application on that thread.
+ * <p>A turn consists of any number of calls to {@link #handle} and {@link #durable}, followed by one {@link #endTurn}.
+ * Not thread-safe: one thread owns the driver, and the driver calls the journal, the network and the application on
+ * that thread.
  */
 public final class Driver {
 
@@ -75,7 +75,6 @@ public final class Driver {
      *
      * @param ticket how many records must be durable before the message is sent
      * @param to the receiver
-     * @param message the message
      */
     public record Parked(long ticket, int to, Message message) {}
 

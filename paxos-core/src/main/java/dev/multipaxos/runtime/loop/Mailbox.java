@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining takes the
- * whole list, so each turn (iteration) of the loop acquires the lock only once, regardless of the number of events.
- * <p>The total size of the queued frames (encoded network messages) is limited. Frames that exceed the limit are
- * dropped, because losing a frame only causes a delay. Drained frames count against the limit until the next turn
- * begins. Each {@link Part} has its own limit, so that no other traffic crowds out messages between members. An eighth
- * of each limit is reserved for short frames, so that a flood of values does not cause heartbeats to be dropped. The
- * application's calls are limited by their {@link RequestBudget} before they are added. All other events result from
- * work that the loop itself requested, which limits their number. Calls and these other events are never dropped.
+ * whole list, so each turn of the loop acquires the lock only once, regardless of the number of events.
+ * <p>The total size of the queued frames is limited. Frames that exceed the limit are dropped, because losing a frame
+ * only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has its own
+ * limit, so that no other traffic crowds out messages between members. An eighth of each limit is reserved for short
+ * frames, so that a flood of values does not cause heartbeats to be dropped. The application's calls are limited by
+ * their {@link RequestBudget} before they are added. All other events result from work that the loop itself requested,
+ * which limits their number. Calls and these other events are never dropped.
  *
  * @param <L> the loop that handles the events
  */

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.loop;
 
 /**
- * An event that carries a frame (an encoded response) for a client. The frame waits in the {@link Mailbox} until the
- * event loop's next iteration.
+ * An event that carries a response frame for a client. The frame waits in the {@link Mailbox} until the event loop's
+ * next turn.
  *
  * @param <L> the loop interface that handles the event
  */

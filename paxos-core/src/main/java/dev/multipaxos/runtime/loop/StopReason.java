@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reason why a node has stopped.
  *
- * @param node the node's id
  * @param cause the failure that stopped the node; null if the node was closed
  */
 public record StopReason(int node, @Nullable Throwable cause) {

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.loop;
 
 /**
- * Holds the time of the current turn (iteration) of the event loop. All events of a turn use the same time. Owned by
- * the event loop.
+ * Holds the time of the current turn of the event loop. All events of a turn use the same time. Owned by the event
+ * loop.
  */
 public final class TurnClock {
 

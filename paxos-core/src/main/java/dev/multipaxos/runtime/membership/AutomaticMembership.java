@@ -32,11 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AutomaticMembership {
 
-    /**
-     * The collaborators of this class.
-     *
-     * @param executedMembers returns the membership according to the executed slots, on any thread
-     */
+    /** @param executedMembers returns the membership according to the executed slots, on any thread */
     public record Parts(
             Replica replica,
             MemberChanges changes,

@@ -14,12 +14,11 @@ import dev.multipaxos.wire.FeatureLevels;
 import org.slf4j.Logger;
 
 /**
- * Enforces the feature levels (minimum versions and size limits) that the log records for the cluster. Peers must
- * support these levels. Any version that opens this node's storage must support them too. Owned by the event loop.
+ * Enforces the feature levels that the log records for the cluster. Peers must support these levels. Any version that
+ * opens this node's storage must support them too. Owned by the event loop.
  */
 public final class FeatureLevelMonitor {
 
-    /** The collaborators of this class. */
     public record Parts(
             Driver driver,
             JournalQueue storage,

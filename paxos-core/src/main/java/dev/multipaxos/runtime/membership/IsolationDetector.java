@@ -14,7 +14,6 @@ import java.util.function.Supplier;
  */
 public final class IsolationDetector {
 
-    /** The collaborators of this class. */
     public record Parts(AddressBook addresses, Supplier<Set<Integer>> connected, PeerLinks links) {}
 
     private static final int ELECTIONS = 4;

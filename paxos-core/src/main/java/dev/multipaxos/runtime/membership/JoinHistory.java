@@ -34,7 +34,7 @@ final class JoinHistory {
     private final AddressBook addresses;
     private final Map<String, Joins> joins = new HashMap<>(); // by address
     private final Map<Integer, NonMember> nonMembers = new HashMap<>();
-    private Map<Integer, String> members; // at the last sweep
+    private Map<Integer, String> members; // at the last update
     private volatile Set<Integer> waiting = Set.of();
     private long checkedNanos;
 

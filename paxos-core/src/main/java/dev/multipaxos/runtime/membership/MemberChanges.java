@@ -49,7 +49,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberChanges implements MembershipHandler {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             Driver driver,

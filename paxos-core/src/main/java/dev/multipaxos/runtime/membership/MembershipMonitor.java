@@ -28,7 +28,6 @@ import org.slf4j.Logger;
 /** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
 public final class MembershipMonitor {
 
-    /** The collaborators of this class. */
     public record Parts(
             Replica replica,
             JournalQueue storage,

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@link MetadataUpdate}s, and holds their result: the last assigned node id and the cursors of the change
- * feed. A cursor is a consumer's position in the log, and keeps the journal from being trimmed beyond that position.
- * The safety of the protocol must not depend on this state, because earlier library versions do not keep it. The apply
- * thread changes the state, and any thread may read it.
+ * feed. A cursor keeps the journal from being trimmed beyond its position. The safety of the protocol must not depend
+ * on this state, because earlier library versions do not keep it. The apply thread changes the state, and any thread
+ * may read it.
  */
 public final class GroupMetadata {
     /** The maximum number of cursors of a group. */

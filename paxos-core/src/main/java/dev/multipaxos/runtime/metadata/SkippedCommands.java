@@ -10,8 +10,8 @@ import java.util.List;
  */
 final class SkippedCommands {
     /**
-     * Skipped commands are stored as ranges of consecutive commands. This many ranges are kept even if no cursor (a
-     * consumer's position in the feed) needs them.
+     * Skipped commands are stored as ranges of consecutive commands. This many ranges are kept even if no cursor needs
+     * them.
      */
     private static final int UNNEEDED_MAX = 64;
 

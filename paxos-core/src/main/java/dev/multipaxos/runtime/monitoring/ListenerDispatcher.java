@@ -7,9 +7,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 
 /**
- * Passes each event of a node to its {@link ListenerQueue}. The meters (the application's metrics collectors) receive
- * an event first, because they are fast and the listener may be slow. A dispatcher can itself be registered as a meter,
- * and then passes on only the events of a {@link NodeListener}. Thread-safe.
+ * Passes each event of a node to its {@link ListenerQueue}. The meters receive an event first, because they are fast
+ * and the listener may be slow. A dispatcher can itself be registered as a meter, and then passes on only the events of
+ * a {@link NodeListener}. Thread-safe.
  */
 public final class ListenerDispatcher extends NodeEventForwarder implements NodeMeter {
 

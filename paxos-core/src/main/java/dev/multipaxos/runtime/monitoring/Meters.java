@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports a node's operations to the registered meters (the application's metrics collectors) and to Java Flight
- * Recorder. While no meter is registered and Flight Recorder is not recording, this class reads no clock and allocates
- * no object. Thread-safe.
+ * Reports a node's operations to the registered meters and to Java Flight Recorder. While no meter is registered and
+ * Flight Recorder is not recording, this class reads no clock and allocates no object. Thread-safe.
  */
 public final class Meters {
     private static final Logger LOG = LoggerFactory.getLogger(Meters.class);
@@ -49,11 +48,7 @@ public final class Meters {
             new ArrayBlockingQueue<>(SYNCS_MAX); // unreported fsync durations, in nanoseconds
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    /**
-     * Creates an instance without meters.
-     *
-     * @param node the node's id
-     */
+    /** Creates an instance without meters. */
     public Meters(int node, TimeSource time) {
         this.time = time;
         this.recorder = EventRecorder.of(node);

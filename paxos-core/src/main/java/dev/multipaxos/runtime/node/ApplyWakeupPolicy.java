@@ -13,12 +13,11 @@ import dev.multipaxos.wire.BootstrapConfig;
 /**
  * Decides whether the apply thread wakes the event loop after executing a slot. A wakeup costs about as much as
  * processing a small slot, so wakeups are enabled only while the loop may be waiting for slots to be executed.
- * Otherwise the loop sees the progress in its next iteration (turn), which runs no later than the next timer tick.
- * Owned by the event loop.
+ * Otherwise the loop sees the progress in its next turn, which runs no later than the next timer tick. Owned by the
+ * event loop.
  */
 final class ApplyWakeupPolicy {
 
-    /** The collaborators of this class. */
     record Parts(
             Replica replica,
             Mailbox<EventDispatcher> mailbox,
@@ -28,7 +27,7 @@ final class ApplyWakeupPolicy {
 
     /**
      * The number of slots that may be executed before the loop must be woken to tell the protocol about them. The limit
-     * is lower if the ring (the buffer of slots in memory) is small.
+     * is lower if the ring is small.
      */
     private static final int FEW_SLOTS = 8;
 
@@ -75,8 +74,8 @@ final class ApplyWakeupPolicy {
 
     /**
      * Returns whether the loop may need to react as soon as a slot is executed. There are three cases. A host acts on
-     * the executed state of its catalog (the group that lists all groups). A command may set a timer that is due
-     * immediately. Membership changes and leadership transfers advance step by step.
+     * the executed state of its catalog. A command may set a timer that is due immediately. Membership changes and
+     * leadership transfers advance step by step.
      */
     private boolean mayWaitForState() {
         return isCatalog || parts.apply().usesEvents() || !replica.register().isSettled() || replica.isHandingOver();

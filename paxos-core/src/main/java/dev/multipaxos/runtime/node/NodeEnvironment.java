@@ -130,8 +130,8 @@ final class NodeEnvironment implements Environment {
     }
 
     /**
-     * The state machine of a host's catalog (the group that lists all groups) does not react to the end of a session.
-     * The catalog therefore lets its idle session expire, and sends no keep-alives.
+     * The state machine of a host's catalog does not react to the end of a session. The catalog therefore lets its idle
+     * session expire, and sends no keep-alives.
      */
     @Override
     public boolean renewsIdleSession() {

@@ -22,10 +22,10 @@ import dev.multipaxos.wire.BootstrapConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the event loop of a member that has its own connections. Every iteration, called a turn, includes all steps of
- * the {@link EventLoop}, and ticks follow the clock. This class also runs the periodic tasks that only such a member
- * needs: finding the current addresses of unreachable members, reconnecting, requesting leadership by priority, and
- * logging health problems.
+ * Runs the event loop of a member that has its own connections. Every turn includes all steps of the {@link EventLoop},
+ * and ticks follow the clock. This class also runs the periodic tasks that only such a member needs: finding the
+ * current addresses of unreachable members, reconnecting, requesting leadership by priority, and logging health
+ * problems.
  */
 public final class NodeLoop implements TransportThreadLoop.Loop {
 

@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
  * happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all pending calls
  * and closes the transport. Then the journal and the state machine finish their current work. Finally, {@link #close}
  * closes the storage. The node has no threads until {@link #run} is called. That method is never called in a
- * simulation, or on the node that holds a host's catalog (the list of all groups). The simulation or the host runs the
- * loop and the jobs instead. Thread-safe.
+ * simulation, or on the node that holds a host's catalog. The simulation or the host runs the loop and the jobs
+ * instead. Thread-safe.
  *
  * @param <C> the command type
  * @param <R> the result type

@@ -66,7 +66,6 @@ public final class NodeStart {
      * Starts a node. A pending interrupt of the calling thread is deferred until the start ends. Application code runs
      * with its own class loader as the context class loader.
      *
-     * @param configured the configured settings
      * @param <C> the command type
      * @param <R> the result type
      * @return the running node

@@ -38,7 +38,6 @@ public final class NodeThreads {
     /**
      * Creates an empty set of threads.
      *
-     * @param node the node's id
      * @param loader the context class loader for application code; null to inherit the class loader of the starting
      *     thread
      */

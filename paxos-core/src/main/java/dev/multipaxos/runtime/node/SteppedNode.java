@@ -110,7 +110,7 @@ public final class SteppedNode<C, R> {
 
     // ---- the loop
 
-    /** {@return whether events are waiting for a turn (an iteration) of the event loop} */
+    /** {@return whether events are waiting for a turn of the event loop} */
     public boolean hasEvents() {
         return parts.mailbox().hasEvents();
     }

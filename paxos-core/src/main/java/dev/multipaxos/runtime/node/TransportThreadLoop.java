@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the event loop's iterations (turns) on a transport thread, so that incoming and outgoing messages need no thread
- * handoff. This class is also a {@link Job} that runs on a second thread, the loop thread of the node or host. That
- * thread runs no turns: it only waits for the loop to end, and then performs the shutdown.
+ * Runs the event loop's turns on a transport thread, so that incoming and outgoing messages need no thread handoff.
+ * This class is also a {@link Job} that runs on a second thread, the loop thread of the node or host. That thread runs
+ * no turns: it only waits for the loop to end, and then performs the shutdown.
  */
 public final class TransportThreadLoop implements Job {
     /** The event loop of a node or host. */

@@ -12,7 +12,7 @@ public final class Address {
     private Address() {}
 
     /**
-     * Returns the canonical form used in founding records: lower case, no surrounding spaces, no leading zeros in the
+     * Returns the canonical form used in bootstrap records: lower case, no surrounding spaces, no leading zeros in the
      * port, and {@code 127.0.0.1} for loopback names. Text that is not an address is returned in lower case.
      */
     public static String plain(String text) {

@@ -26,9 +26,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Holds two bootstrap configurations (founding records) for comparison: the stored configuration and the configuration
- * that was given for this start. Equivalent configurations may spell an address differently. The exact bytes of the
- * stored record determine the cluster's identity.
+ * Holds two bootstrap configurations for comparison: the stored configuration and the configuration that was given for
+ * this start. Equivalent configurations may spell an address differently. The exact bytes of the stored record
+ * determine the cluster's identity.
  *
  * @param record the stored configuration, or the configuration of this start if the storage is new
  * @param encoded the stored encoding of {@code record}
@@ -53,7 +53,7 @@ public record BootstrapCheck(
         BootstrapConfig asWritten = configured(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            // This storage implementation does not return its stored founding record. Instead, the storage itself
+            // This storage implementation does not return its stored bootstrap record. Instead, the storage itself
             // compares that record with the configured one. Do not normalize the addresses, because the stored record
             // may come from an earlier version, which stored them as given.
             return of(asWritten);
@@ -115,7 +115,7 @@ public record BootstrapCheck(
         return record(settings.group(), settings.membership(), settings.limits());
     }
 
-    /** Builds a founding record from the initial members and limits, keeping the addresses as they were given. */
+    /** Builds a bootstrap record from the initial members and limits, keeping the addresses as they were given. */
     public static BootstrapConfig record(int group, Membership membership, Limits limits) {
         int count = membership.zones().isEmpty()
                 ? membership.members().size()
@@ -139,7 +139,7 @@ public record BootstrapCheck(
 
     /**
      * Computes the feature levels that a node supports. Size limits are included only if they exceed the limits in the
-     * founding record.
+     * bootstrap record.
      */
     public static FeatureLevels levels(GroupConfig<?, ?> settings, BootstrapConfig bootstrapConfig) {
         Limits limits = settings.limits();
@@ -189,7 +189,7 @@ public record BootstrapCheck(
         return alone ? meanTheSame(record, candidate, address -> "") : meanTheSame(record, candidate);
     }
 
-    /** {@return whether two founding records differ at most in how addresses are written} */
+    /** {@return whether two bootstrap records differ at most in how addresses are written} */
     static boolean meanTheSame(BootstrapConfig one, BootstrapConfig other) {
         return meanTheSame(one, other, Address::plain);
     }
@@ -199,10 +199,10 @@ public record BootstrapCheck(
     }
 
     /**
-     * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
-     * were given, without normalizing them. This node may have connected to peers whose founding record has such
+     * Chooses the corrected bootstrap record for a node that has never voted. Earlier versions stored addresses as they
+     * were given, without normalizing them. This node may have connected to peers whose bootstrap record has such
      * addresses. If so, this node does not normalize the addresses in its own record either, so that the records match.
-     * Those peers may have voted, in which case they cannot change their founding record.
+     * Those peers may have voted, in which case they cannot change their bootstrap record.
      *
      * @param met the peers that are recorded in this node's journal, each with its cluster id
      * @return the configuration of this start; this object if no correction is needed
@@ -239,7 +239,7 @@ public record BootstrapCheck(
     }
 
     /**
-     * Lists every setting in which two founding records differ, with both values.
+     * Lists every setting in which two bootstrap records differ, with both values.
      *
      * @param atOne the label for the values of {@code one}
      * @param atOther the label for the values of {@code other}

@@ -24,11 +24,10 @@ import org.slf4j.Logger;
 
 /**
  * Raises the cluster's feature levels through the log. The levels are four numbers: the library's level, the
- * application's version, and the maximum sizes of a value and of a frame (a network message). The levels are raised
- * when three conditions hold: this node leads, this node needs higher levels than those recorded in the log, and every
- * member supports the higher levels. A connected member has announced its levels; {@link #ofOffline} gives the rules
- * for the others. Until the levels are raised, a {@link FeatureGuard} holds back the commands that depend on them.
- * Owned by the event loop.
+ * application's version, and the maximum sizes of a value and of a frame. The levels are raised when three conditions
+ * hold: this node leads, this node needs higher levels than those recorded in the log, and every member supports the
+ * higher levels. A connected member has announced its levels; {@link #ofOffline} gives the rules for the others. Until
+ * the levels are raised, a {@link FeatureGuard} holds back the commands that depend on them. Owned by the event loop.
  */
 public final class FeatureLevelUpgrade {
     private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
@@ -96,7 +95,7 @@ public final class FeatureLevelUpgrade {
 
     /**
      * Declares that the members run on hosts. Even an offline member is then known to support both {@link
-     * FeatureLevels#EVENTS} and the levels that the hosts have agreed on in their catalog (the group of all hosts).
+     * FeatureLevels#EVENTS} and the levels that the hosts have agreed on in their catalog.
      */
     public void trust(ClusterFeatureLevels catalog) {
         ofHosts = catalog;

@@ -26,12 +26,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which peers may connect to this node, and validates their frames (network messages). When a peer first
- * connects, this node records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the
- * peer's messages are ignored until the pin is durable. A peer is refused permanently if it returns with a different
- * data directory or with a stale copy of the pinned directory. Such a peer has lost durable state, and must not vote as
- * if it still had that state. A peer is also refused for as long as it lacks the feature levels that the log requires
- * or is about to require. Thread-safe.
+ * Decides which peers may connect to this node, and validates their frames. When a peer first connects, this node
+ * records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the peer's messages are
+ * ignored until the pin is durable. A peer is refused permanently if it returns with a different data directory or with
+ * a stale copy of the pinned directory. Such a peer has lost durable state, and must not vote as if it still had that
+ * state. A peer is also refused for as long as it lacks the feature levels that the log requires or is about to
+ * require. Thread-safe.
  */
 public final class Handshake {
 
@@ -105,9 +105,8 @@ public final class Handshake {
     }
 
     /**
-     * Takes a peer's storage information from another handshake. When a host (a process) runs many groups, their
-     * members perform no handshake of their own. They rely on the handshake that this host has already completed with
-     * the peer's host.
+     * Takes a peer's storage information from another handshake. When a host runs many groups, their members perform no
+     * handshake of their own. They rely on the handshake that this host has already completed with the peer's host.
      *
      * @param node the peer
      * @param judge the handshake that admitted the peer's host
@@ -166,7 +165,6 @@ public final class Handshake {
      * receives a permanent refusal uses {@link #exclusion} to interpret the refusal.
      *
      * @param expectedPeer the node that this node connected to, or 0 for an inbound connection
-     * @param remote the remote address
      * @param bytes the handshake message
      * @return whether the connection is accepted
      */
@@ -199,7 +197,7 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a member lost its disk and was restarted after the cluster's limits were raised. Its new founding
+     * Checks whether a member lost its disk and was restarted after the cluster's limits were raised. Its new bootstrap
      * record then differs from this node's record only in the larger limits. Such a member is treated as having lost
      * its data, rather than as belonging to another cluster.
      */
@@ -375,7 +373,7 @@ public final class Handshake {
 
     /**
      * Checks whether a handshake message permanently refuses this node's storage. The refusal must specify the current
-     * boot count (the number of times that the storage has been opened).
+     * boot count.
      *
      * @param bytes the untrusted handshake message
      * @return the refusal; null if the message is not a permanent refusal, or refers to another node, storage or run
@@ -477,7 +475,7 @@ public final class Handshake {
     }
 
     /**
-     * Describes a founding record mismatch in words that are true for both nodes, because both nodes log the
+     * Describes a bootstrap record mismatch in words that are true for both nodes, because both nodes log the
      * description.
      */
     private String bootstrapMismatch(Hello.Member member) {

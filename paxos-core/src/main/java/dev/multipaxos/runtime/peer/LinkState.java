@@ -25,14 +25,14 @@ final class LinkState {
         private long probedNanos; // When the last probe was sent.
         private boolean isWanted; // Whether a question awaits a probe that is sent at wantedNanos or later.
         private long wantedNanos;
-        private long acknowledgedUpToNanos; // When the last answered probe was sent.
+        private long acknowledgedUpToNanos; // When the last acknowledged probe was sent.
 
         Lane(long nowNanos) {
             probedNanos = nowNanos;
             acknowledgedUpToNanos = nowNanos;
         }
 
-        /** Returns whether a probe of the given time or later was answered, and otherwise asks for one. */
+        /** Returns whether a probe of the given time or later was acknowledged, and otherwise requests one. */
         boolean isAcknowledgedSince(long dueNanos) {
             if (acknowledgedUpToNanos - dueNanos >= 0) {
                 return true;

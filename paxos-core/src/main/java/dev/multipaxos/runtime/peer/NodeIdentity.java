@@ -13,15 +13,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The identity of a node during one run.
  *
- * @param node the node's id
- * @param cluster the cluster id, derived from the founding record
- * @param bootstrapConfig the bootstrap configuration
+ * @param cluster the cluster id, derived from the bootstrap record
  * @param bootstrapRecord the encoded bootstrap configuration
  * @param storageId the id of the node's storage
  * @param bootCount how many times the storage was opened
  * @param incarnationId a number unique to this run
  * @param levels the feature levels that the node supports
- * @param contact the node's address and attributes; the address is empty if the address in the founding record applies
+ * @param contact the node's address and attributes; the address is empty if the address in the bootstrap record applies
  * @param restartPoint lets peers detect a stale copy of the storage; null if peers must rely on the boot count alone
  */
 public record NodeIdentity(

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
 /**
- * Adds an envelope (header) to each message and sends the message. One flush covers any number of messages. Owned by
- * the event loop.
+ * Adds an envelope to each message and sends the message. One flush covers any number of messages. Owned by the event
+ * loop.
  */
 public final class Outbox {
 

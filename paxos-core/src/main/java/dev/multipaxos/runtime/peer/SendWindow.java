@@ -21,7 +21,7 @@ final class SendWindow {
 
     private record Waiting(int bytes, Runnable send) {}
 
-    /** An unanswered probe, with the totals of the sent and of the unacknowledged bytes at its time. */
+    /** An unacknowledged probe, with the totals of the sent and of the unacknowledged bytes at its time. */
     private record Mark(long probedNanos, long sentUpTo, long inFlightBytes) {}
 
     private final long queueNanos;

@@ -9,7 +9,9 @@ import dev.multipaxos.core.SlotRanges;
  */
 final class SentSlots {
 
-    /** More ranges are merged into one. That only delays the slots between them until the next probe is answered. */
+    /**
+     * More ranges are merged into one. That only delays the slots between them until the next probe is acknowledged.
+     */
     private static final int RANGES_MAX = 32;
 
     private final LinkState link;
@@ -77,7 +79,7 @@ final class SentSlots {
         return true;
     }
 
-    /** Asks for the probe as soon as the batch has left the window, because the next question may come much later. */
+    /** Requests the probe as soon as the batch has left the window, because the next question may come much later. */
     void requestProbe(long nowNanos) {
         if (windowPosition != 0 && !batch.isEmpty()) {
             boolean unused = isBatchSettled(nowNanos);

@@ -2,7 +2,7 @@
  * The node's identity, the admission of peers, and outgoing frames. Start with {@link
  * dev.multipaxos.runtime.peer.PeerGate}. {@link dev.multipaxos.runtime.peer.Handshake} and {@link
  * dev.multipaxos.runtime.peer.KnownStorage} decide whether a peer may vote with the data directory that it presents.
- * <p>Callers must process a frame only if {@code Handshake} accepts the frame's envelope (header).
+ * <p>Callers must process a frame only if {@code Handshake} accepts the frame's envelope.
  */
 @NullMarked
 package dev.multipaxos.runtime.peer;

@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Represents the session table as key-value entries, for a state machine that stores them with its own state. Only the
- * entries that a slot changed are reported. Numbers are big-endian. The floor is the lowest sequence number whose
- * result is kept.
+ * entries that a slot changed are reported. Numbers are big-endian.
  *
  * <table>
  * <caption>Entries</caption>

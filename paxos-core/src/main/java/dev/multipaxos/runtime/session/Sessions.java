@@ -18,10 +18,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated table that makes a command execute at most once, however often it is sent
- * ({@code docs/internals/protocol.md} §10). The table depends only on the log, so it is the same on every member. It
- * uses no clock other than log time (the time given by the batches' timestamps), and it iterates over the sessions in
- * the order of last use, which the log determines.
+ * The replicated table that makes a command execute at most once, however often it is sent ({@code
+ * docs/internals/protocol.md} §10). The table depends only on the log, so it is the same on every member. It uses no
+ * clock other than log time, and it iterates over the sessions in the order of last use, which the log determines.
  *
  * <p>Owned by the thread that executes the log.
  */
@@ -35,10 +34,7 @@ public final class Sessions {
         REPEATED,
         /** The client has already acknowledged the command, which was either executed earlier or abandoned. */
         ACKNOWLEDGED,
-        /**
-         * The command is not executed, because it is too far ahead of the session's floor (the lowest sequence number
-         * whose result is kept).
-         */
+        /** The command is not executed, because it is too far ahead of the session's floor. */
         OUTSIDE_WINDOW,
         /** The session does not exist or has expired, so the command is not executed. */
         EXPIRED

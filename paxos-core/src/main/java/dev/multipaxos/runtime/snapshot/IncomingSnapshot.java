@@ -124,8 +124,8 @@ final class IncomingSnapshot {
     }
 
     /**
-     * If the snapshot is a checkpoint (a set of database files), continues to look for files that this node already
-     * has. Otherwise, or once that is done, retries if no chunk has arrived within the retry interval.
+     * If the snapshot is a checkpoint, continues to look for files that this node already has. Otherwise, or once that
+     * is done, retries if no chunk has arrived within the retry interval.
      */
     void onTime(long nowNanos) {
         if (checkpoint != null && checkpoint.hasLocalWork()) {

@@ -48,7 +48,6 @@ public final class JournalTrim {
      * Creates an instance.
      *
      * @param self this node's id
-     * @param retention the retention settings
      * @param initialSnapshotState the truncation point and the corruption found at startup
      * @param storage performs the truncation
      * @param lowestNeeded returns the lowest slot that must stay in the journal for the receiver of a

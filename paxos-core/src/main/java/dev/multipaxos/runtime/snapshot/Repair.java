@@ -12,8 +12,8 @@ import dev.multipaxos.util.Backoff;
 final class Repair {
 
     /**
-     * The delay before a failed repair is retried, measured in calls of {@link #startIfDue}. The value corresponds to one
-     * second. The delay doubles with each failure.
+     * The delay before a failed repair is retried, measured in calls of {@link #startIfDue}. The value corresponds to
+     * one second. The delay doubles with each failure.
      */
     private static final int PAUSE_CHECKS = 50;
 
@@ -28,7 +28,7 @@ final class Repair {
     private boolean due; // Whether a snapshot is needed even if no command was executed since the last snapshot.
     private boolean running; // Whether the snapshot in progress is a repair.
     private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
-    private int pause; // The number of sweeps until the next attempt.
+    private int pause; // The number of checks until the next attempt.
     private int failures; // The number of consecutive failed repairs.
 
     /**

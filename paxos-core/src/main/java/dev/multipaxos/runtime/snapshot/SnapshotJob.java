@@ -28,10 +28,7 @@ import org.slf4j.Logger;
 public final class SnapshotJob implements Job {
     private static final Logger LOG = NodeLog.of(SnapshotJob.class);
 
-    /**
-     * Reports that a snapshot is durable. The snapshot replaces the log unless the snapshot is unverified (on trial),
-     * which means that it has not been restored successfully yet.
-     */
+    /** Reports that a snapshot is durable. The snapshot replaces the log unless the snapshot is unverified. */
     public record Taken(SnapshotStore.Id id, long writtenMillis, boolean unverified)
             implements LoopEvent<SnapshotEvents> {
         @Override
@@ -103,10 +100,7 @@ public final class SnapshotJob implements Job {
         state.release();
     }
 
-    /**
-     * {@return the slot of the newest snapshot that still exists} A checkpoint (a snapshot that consists of database
-     * files) is deleted soon after its use.
-     */
+    /** {@return the slot of the newest snapshot that still exists} A checkpoint is deleted soon after its use. */
     long availableSlot(long newestSlot) {
         if (store instanceof CheckpointStore checkpoints) {
             SnapshotStore.Id newest = checkpoints.renewNewest();

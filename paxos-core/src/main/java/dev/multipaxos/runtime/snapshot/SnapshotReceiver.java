@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * snapshot is fetched at a time, from one member (the provider). If the provider stalls, the transfer resumes from
  * another member that has the same snapshot. Received bytes are kept while this process runs, so a broken connection or
  * a restarted provider loses no progress. If the receiver itself restarts, it starts over, unless the snapshot is a
- * checkpoint (a directory of a storage engine's files), whose files it keeps.
+ * checkpoint, whose files it keeps.
  *
  * <p>A failure, including a full disk, fails only the current attempt, and the node retries later. The exception is a
  * checkpoint that cannot be written. A checkpoint is on the same disk as the state machine's store, so such a failure

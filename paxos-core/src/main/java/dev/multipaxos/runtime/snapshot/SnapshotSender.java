@@ -153,8 +153,8 @@ final class SnapshotSender {
 
     private void offer(int to, SnapshotStore.Id id) {
         if (store instanceof CheckpointStore checkpoints) {
-            // Postpone the deletion of the checkpoint (a snapshot that consists of database files). Otherwise the
-            // member's next catch-up request would cause a new checkpoint.
+            // Postpone the deletion of the checkpoint. Otherwise the member's next catch-up request would cause a new
+            // checkpoint.
             checkpoints.renewNewest();
         }
         host.sendMessage(to, new ControlMessage.SnapshotOffer(TransferJob.named(id)));

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 
 /**
  * Protects against a state machine whose {@code restore} cannot read what its {@code writeTo} writes. For some time
- * after a start, called the verification period, new snapshots count as unverified (on trial). An unverified snapshot
- * does not replace the log until it is promoted to a verified snapshot. During the period, the latest verified snapshot
- * and the log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
+ * after a start, called the verification period, new snapshots count as unverified. An unverified snapshot does not
+ * replace the log until it is promoted to a verified snapshot. During the period, the latest verified snapshot and the
+ * log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
  * unverified snapshot.
  *
  * <p>If the node has restored a complete snapshot at startup, the application's code is probably correct. In that case

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Repair}).
  *
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
- * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept as a
- * fallback. The trial ends when a restart has restored the new snapshot, or when the fallback takes too much disk space
+ * A new snapshot is therefore unverified at first. The previous snapshot and the log after it are kept as a fallback.
+ * The new snapshot stays unverified until a restart has restored it, or until the fallback takes too much disk space
  * ({@link SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot
  * and that part of the log.
  */

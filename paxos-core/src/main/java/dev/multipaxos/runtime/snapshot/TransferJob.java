@@ -124,7 +124,6 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param storage provides the durable journal position
      * @param partBytesMax the maximum chunk size
      * @param covered supplies a slot; a snapshot is useful to this node only if it ends after that slot
-     * @param mailbox the event loop's mailbox
      */
     public TransferJob(
             NodeIdentity identity,
@@ -363,8 +362,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     /** Like {@link #lowestNeeded}, for backups and for the log after the newest checkpoint. */
     public long lowestExported(long from) {
-        // A checkpoint is a snapshot that consists of database files. Hashing its files is slow, so a trim may be due
-        // before anyone has requested the checkpoint.
+        // Hashing a checkpoint's files is slow, so a trim may be due before anyone has requested the checkpoint.
         long afterCheckpoint = checkpoints == null ? Long.MAX_VALUE : checkpoints.neededSlot();
         return Math.min(copies.lowestNeeded(from), afterCheckpoint >= from ? afterCheckpoint : Long.MAX_VALUE);
     }

@@ -56,7 +56,7 @@ public final class ClusterJoin {
     /**
      * Completes the settings of a joining node.
      *
-     * @param settings settings whose {@link JoinConfig} lacks a founding record; a node id of 0 means any free id
+     * @param settings settings whose {@link JoinConfig} lacks a bootstrap record; a node id of 0 means any free id
      * @return the completed settings, whose transport may already be running
      * @throws IOException if no seed responds; nothing was written, and all resources were released
      */

@@ -30,9 +30,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
     // Whether the journal shows that this node has voted, or has lost records that might be votes. A node is allowed to
-    // vote only after its storage id (the identity of its data directory) is confirmed. The id is confirmed when enough
-    // of the other initial members have recorded it. A vote therefore counts as a confirmation. That also covers the
-    // journals of earlier versions, which voted without a confirmation.
+    // vote only after its storage id is confirmed. The id is confirmed when enough of the other initial members have
+    // recorded it. A vote therefore counts as a confirmation. That also covers the journals of earlier versions, which
+    // voted without a confirmation.
     private boolean voted;
 
     /**

@@ -55,8 +55,7 @@ public record MemberStart(
     }
 
     /**
-     * Describes the start of a member whose bootstrap configuration is derived from the catalog, which lists all groups
-     * of a cluster of hosts.
+     * Describes the start of a member whose bootstrap configuration is derived from the catalog.
      *
      * @param replicas the group's current replicas
      */

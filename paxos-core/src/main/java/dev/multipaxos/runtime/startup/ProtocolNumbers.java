@@ -11,13 +11,13 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 
-/** Derives the protocol parameters from the founding record (the bootstrap configuration) and a node's settings. */
+/** Derives the protocol parameters from the bootstrap record and a node's settings. */
 public final class ProtocolNumbers {
 
     /** The size of the chunks in which promises and catch-up responses are sent. */
     public static final int CHUNK_BYTES = 256 << 10;
 
-    /** The maximum size of a frame (a network message), not counting the log values that it carries. */
+    /** The maximum size of a frame, not counting the log values that it carries. */
     public static final int FRAME_OVERHEAD_BYTES = 4_096;
 
     private ProtocolNumbers() {}

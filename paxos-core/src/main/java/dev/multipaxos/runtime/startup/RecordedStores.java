@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stores (the databases of durable state machines) that a data directory depends on, by group type (decision 84).
- * The record lets a start detect a store that is missing from the configuration, and tells a recovery where the store
- * is. Used by one thread, while no other thread writes to the storage.
+ * The stores that a data directory depends on, by group type (decision 84). The record lets a start detect a store that
+ * is missing from the configuration, and tells a recovery where the store is. Used by one thread, while no other thread
+ * writes to the storage.
  */
 public final class RecordedStores {
     /** The group type under which a node's store is recorded. The name of a real type is never empty. */

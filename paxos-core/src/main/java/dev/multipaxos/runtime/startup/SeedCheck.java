@@ -71,9 +71,8 @@ public final class SeedCheck implements Participation {
     }
 
     /**
-     * {@return whether a failed check may stop this process} A host (a process that runs many groups) is never stopped.
-     * On a host, the check is about the catalog, the group that lists all groups. A host may run replicas of other
-     * groups even if it is not a member of the catalog.
+     * {@return whether a failed check may stop this process} A host is never stopped. On a host, the check is about the
+     * catalog. A host may run replicas of other groups even if it is not a member of the catalog.
      */
     private boolean mayStop() {
         return identity.group() != BootstrapConfig.CATALOG;

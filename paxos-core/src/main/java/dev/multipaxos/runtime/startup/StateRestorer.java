@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Restores the state machine from the newest usable snapshot, unless the state machine's own store (its database) is
- * more recent. An instance is used for one start, before the journal is replayed.
+ * Restores the state machine from the newest usable snapshot, unless the state machine's own store is more recent. An
+ * instance is used for one start, before the journal is replayed.
  */
 final class StateRestorer {
     private static final Logger LOG = NodeLog.of(StateRestorer.class);

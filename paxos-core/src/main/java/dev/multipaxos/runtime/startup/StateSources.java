@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  *
  * <p>There is one exception. If this node has missed membership changes, it may be unable to reach a quorum of the
  * members that it knows. It can then learn of the changes only from a peer that it does not know as a member. Such a
- * peer qualifies if its state machine has no database of its own (a store). A peer with a store qualifies if it has
- * verified that the store belongs to this cluster. Owned by the event loop.
+ * peer qualifies if its state machine has no store. A peer with a store qualifies if it has verified that the store
+ * belongs to this cluster. Owned by the event loop.
  */
 public final class StateSources {
 

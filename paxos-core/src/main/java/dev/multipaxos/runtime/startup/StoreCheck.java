@@ -16,9 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Verifies at startup that the store (the database) of a {@link DurableStateMachine} belongs to the node's data
- * directory. The check runs before any command is applied to the store, and before any record about the store is
- * written.
+ * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory. The check
+ * runs before any command is applied to the store, and before any record about the store is written.
  *
  * <ul>
  * <li>A store normally records a storage id and a cluster id, called its binding. These ids must match this data

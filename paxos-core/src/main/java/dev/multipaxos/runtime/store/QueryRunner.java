@@ -11,10 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the queries of one replica on views (immutable images of its state), and limits how many queries run at once.
- * Thread-safe.
- */
+/** Runs the queries of one replica on views, and limits how many queries run at once. Thread-safe. */
 public final class QueryRunner {
 
     /**
@@ -63,9 +60,9 @@ public final class QueryRunner {
     /**
      * Opens a view and queues its query. Apply thread only.
      *
-     * @param mayRespond returns whether the leader's lease, if the read relies on one, is still held. It is called right
-     *     after the view is opened. The view never changes, so it does no harm if the lease expires while the query
-     *     runs
+     * @param mayRespond returns whether the leader's lease, if the read relies on one, is still held. It is called
+     *     right after the view is opened. The view never changes, so it does no harm if the lease expires while the
+     *     query runs
      * @return false if the read must be retried
      */
     public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayRespond, Receiver<T> receiver) {

@@ -7,10 +7,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The threads on which a node or host runs queries on views (immutable images of a state machine's state). Threads
- * exist only while they have work. Thread-safe.
- */
+/** The threads on which a node or host runs queries on views. Threads exist only while they have work. Thread-safe. */
 public final class QueryThreads implements Executor {
     private static final int THREADS_MAX = Math.max(16, 2 * Runtime.getRuntime().availableProcessors());
 

@@ -1,7 +1,4 @@
-/**
- * Internal: the life cycle of a state machine's own store (its database), and the queries that run on its views
- * (immutable images of its state).
- */
+/** Internal: the life cycle of a state machine's own store, and the queries that run on its views. */
 @NullMarked
 package dev.multipaxos.runtime.store;
 

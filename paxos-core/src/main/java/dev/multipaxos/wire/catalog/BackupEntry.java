@@ -6,9 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One entry in a backup of a cluster of hosts, which are processes that run many groups. The entries of all groups form
- * a single sequence, in which a group's data follows the {@link Listing} that adds the group. Groups are identified by
- * their ids in the catalog, the group that lists all groups.
+ * One entry in a backup of a cluster of hosts. The entries of all groups form a single sequence, in which a group's
+ * data follows the {@link Listing} that adds the group. Groups are identified by their ids in the catalog.
  */
 public sealed interface BackupEntry {
 

@@ -27,16 +27,13 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Encodes and decodes the commands, responses and state of the catalog. The catalog is the group that lists all groups
- * and their replicas. Stateless and thread-safe.
- */
+/** Encodes and decodes the commands, results and state of the catalog. Stateless and thread-safe. */
 public final class CatalogCodec {
 
     /**
      * The complete state of a catalog.
      *
-     * @param lastNumber the highest number assigned to a group or to a placement (a group's replica on one host)
+     * @param lastNumber the highest number assigned to a group or to a placement
      * @param hosts the hosts, ascending
      * @param groups the groups, ascending
      * @param upgraded whether the catalog has format 2. Format 1 stores no zones, roles or numbers of replicas
@@ -149,7 +146,7 @@ public final class CatalogCodec {
         };
     }
 
-    /** Decodes a response from untrusted bytes. */
+    /** Decodes a result from untrusted bytes. */
     public static CatalogResult decodeResult(Bytes bytes) throws WireException {
         try {
             HostProto.CatalogResult proto = HeaderFields.parser(HostProto.CatalogResult.parser())

@@ -3,8 +3,8 @@ package dev.multipaxos.wire.catalog;
 import java.util.List;
 
 /**
- * A command that changes the catalog, which lists all groups and their replicas. Every command is idempotent. If a
- * command has a {@code heard} field, that field lists the hosts that the sender can reach.
+ * A command that changes the catalog. Every command is idempotent. If a command has a {@code heard} field, that field
+ * lists the hosts that the sender can reach.
  *
  * <p>The catalog starts in format 1, and {@link Upgrade} switches it to format 2. {@code Upgrade} may be proposed only
  * when the catalog's log has reached feature level 9. {@link Resize}, {@link Cancel}, {@link Dropped} and {@link
@@ -45,8 +45,8 @@ public sealed interface CatalogCommand {
     record Move(String name, int from, int to) implements CatalogCommand {}
 
     /**
-     * Reports that a move is complete: the group's members now match its remaining placements (the assignments of its
-     * replicas to hosts). {@code number} identifies the move ({@link GroupEntry.Change#number}).
+     * Reports that a move is complete: the group's members now match its remaining placements. {@code number}
+     * identifies the move ({@link GroupEntry.Change#number}).
      */
     record Moved(int group, int number) implements CatalogCommand {}
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group's entry in the catalog, which lists all groups and the hosts that run their replicas.
+ * A group's entry in the catalog.
  *
  * @param id the group id, which is never reused
  * @param type the name of the group's type
@@ -118,7 +118,7 @@ public record GroupEntry(
         placements = List.copyOf(placements);
     }
 
-    /** Creates an entry of format 1, in which a group always has as many replicas as founders. */
+    /** Creates an entry of format 1, in which a group always has as many replicas as initial members. */
     public GroupEntry(
             int id,
             String type,

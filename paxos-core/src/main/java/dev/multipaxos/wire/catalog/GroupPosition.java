@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes where the log of one replica ends. A host (a process that runs many groups) reports this position to a
- * running backup. The report does not wake a quiescent group, which is an idle group whose timers are stopped.
+ * Describes where the log of one replica ends. A host reports this position to a running backup. The report does not
+ * wake a quiescent group.
  *
  * @param group the group's id
  * @param chosenUpTo the last slot that the replica knows to be chosen

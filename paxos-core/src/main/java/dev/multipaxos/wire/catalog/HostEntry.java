@@ -3,7 +3,7 @@ package dev.multipaxos.wire.catalog;
 import java.util.List;
 
 /**
- * A host's entry in the catalog, which lists all groups and the hosts that run their replicas.
+ * A host's entry in the catalog.
  *
  * @param id the host id
  * @param storageId the host's permanent storage id; 0 if the host was retired before it reported one

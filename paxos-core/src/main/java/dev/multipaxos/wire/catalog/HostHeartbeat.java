@@ -25,7 +25,6 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      * The identity and health of the sending host.
      *
      * @param storageId the id of the host's data directory
-     * @param bootCount the host's boot count, which increases each time its data directory is opened
      * @param position the position up to which the host's journal is durable
      * @param number the sequence number of this heartbeat since the host started
      * @param reachable the hosts with which the sender exchanges heartbeats in both directions, ascending
@@ -61,7 +60,6 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
      * Announces that the sender leads a group. A claim carries the same information as a group heartbeat and is valid
      * until it is replaced.
      *
-     * @param group the group
      * @param ballot the leader's ballot; {@link Ballot#ZERO} if the sender no longer leads
      * @param chosenUpTo the last slot of a log prefix that was chosen while the sender led with this ballot
      */

@@ -1,7 +1,4 @@
-/**
- * The encodings that hosts (processes that run many groups) use for their list of groups and their heartbeats.
- * Internal.
- */
+/** The encodings that hosts use for their list of groups and their heartbeats. Internal. */
 @NullMarked
 package dev.multipaxos.wire.catalog;
 

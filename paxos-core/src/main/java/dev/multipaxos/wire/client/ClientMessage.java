@@ -275,8 +275,6 @@ public sealed interface ClientMessage {
     /**
      * Requests a membership change. The leader responds with {@link ChangeProgress}. Any other member responds with a
      * {@link NotLeader} whose id is 0.
-     *
-     * @param changeRequest the requested change
      */
     record ChangeMembers(ChangeRequest changeRequest) implements ClientMessage {}
 
@@ -394,8 +392,8 @@ public sealed interface ClientMessage {
      * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
      *     repeated. {@code OVERLOADED} means that the member is busy. {@code OUTSIDE_WINDOW} means that the log starts
      *     after the requested slot. {@code REFUSED} means that the operator is not authorized
-     * @param slot for {@code TRANSFER_LEADERSHIP}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
-     *     {@code LOG}, the last slot whose chosen value the member can provide
+     * @param slot for {@code TRANSFER_LEADERSHIP}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last
+     *     slot; for {@code LOG}, the last slot whose chosen value the member can provide
      * @param bytes for {@code SNAPSHOT}, the snapshot's size
      * @param checksum for {@code SNAPSHOT}, the snapshot's checksum
      * @param body a status, a part of a snapshot, or a {@link LogPart}; on failure, a human-readable reason
@@ -410,7 +408,7 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * Wraps a frame that is sent to or from one of the groups of a host, which is a process that runs many groups.
+     * Wraps a frame that is sent to or from one of the groups of a host.
      *
      * @param group the group id, which is never reused by a later group with the same name
      * @param frame the inner frame, with a head and a body like any frame between a client and a member. An empty frame
@@ -486,7 +484,7 @@ public sealed interface ClientMessage {
      * Reports that a host did not pass a {@link Named} request to the group.
      *
      * @param id the request id
-     * @param unknown whether the host's copy of the catalog (the list of all groups) has no group with the name
+     * @param unknown whether the host's copy of the catalog has no group with the name
      * @param reason a human-readable explanation
      * @param addresses the addresses of the hosts that may be able to respond
      */
@@ -504,8 +502,8 @@ public sealed interface ClientMessage {
         /** Propose no values in any group for {@code number} milliseconds; 0 ends the pause. */
         PAUSE,
         /**
-         * Create {@code group} for a restore from a backup. The body is the command that adds the group to the catalog
-         * (the list of all groups). The sender learns the outcome with {@link #POLL}.
+         * Create {@code group} for a restore from a backup. The body is the command that adds the group to the catalog.
+         * The sender learns the outcome with {@link #POLL}.
          */
         CREATE_SEEDED,
         /**

@@ -26,7 +26,7 @@ public sealed interface DiscoveryResponse {
      * @param cluster the stored name, or the configured name if none is stored
      * @param view the responder's identity and its view of the membership
      * @param votes whether the responder is allowed to vote. An initial member must first wait until a majority of the
-     *     other initial members have recorded its storage id (the identity of its data directory)
+     *     other initial members have recorded its storage id
      * @param met the initial members whose storage id the responder knows
      * @param connected the members to which the responder is connected
      * @param assigned the node id that the cluster has assigned to the requesting node, or 0

@@ -10,8 +10,7 @@ import dev.multipaxos.wire.proto.MetadataProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the change feed, which is the stream of executed commands. A cursor is a consumer's named position in
- * the feed, and the members retain the log from that position on.
+ * A request to the change feed. The members retain the log from a cursor's position on.
  *
  * @param update the update of a cursor; null for any other request
  * @param slot the slot from which to read; 0 to get only the cursors and the end of the log

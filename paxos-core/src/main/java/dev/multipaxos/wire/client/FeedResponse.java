@@ -13,7 +13,6 @@ import java.util.List;
 /**
  * The response to a {@link FeedRequest}.
  *
- * @param outcome the outcome
  * @param problem the reason for any outcome except {@code OK}
  * @param commands the executed commands that were read
  * @param nextSlot the slot from which to read next, or the end of the log if nothing was to be read

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * One page of the list of groups that a host (a process that runs many groups) returns to an operator.
+ * One page of the list of groups that a host returns to an operator.
  *
  * @param groups the groups, ascending by id
  * @param next the id after which the next page starts; 0 if this is the last page

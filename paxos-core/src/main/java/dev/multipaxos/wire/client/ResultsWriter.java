@@ -30,7 +30,7 @@ public final class ResultsWriter {
     /**
      * Adds the result of the command with the given session and sequence number.
      *
-     * @param payload the response, which is not copied yet
+     * @param payload the result, which is not copied yet
      */
     public void add(long session, long sequence, Status status, Bytes payload) {
         int result = out.begin(ClientProto.Results.RESULTS_FIELD_NUMBER);

@@ -84,8 +84,8 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender; a repeated request keeps its id
      * @param payload the request, encoded like a command
-     * @param isFeed whether the request is instead for the change feed (the stream of executed commands). The sender
-     *     then asks for a part of the feed that it lacks
+     * @param isFeed whether the request is instead for the change feed. The sender then asks for a part of the feed
+     *     that it lacks
      */
     record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
         /** Creates a request for the state machine. */
@@ -150,8 +150,8 @@ public sealed interface ControlMessage {
     record SnapshotGone(SnapshotId id) implements ControlMessage {}
 
     /**
-     * Asks for a snapshot. A witness (a member without a state machine) cannot take snapshots, so it needs another
-     * member's snapshot before it can trim its journal. The response, if any, is a {@link SnapshotOffer}.
+     * Asks for a snapshot. A witness cannot take snapshots, so it needs another member's snapshot before it can trim
+     * its journal. The response, if any, is a {@link SnapshotOffer}.
      *
      * @param fromSlot a slot that the snapshot must include
      */
@@ -276,8 +276,8 @@ public sealed interface ControlMessage {
     }
 
     /**
-     * Asks whether the receiver has durably recorded the sender's storage id, which identifies its data directory. An
-     * initial member must not vote until enough peers have confirmed this, and repeats the request until then.
+     * Asks whether the receiver has durably recorded the sender's storage id. An initial member must not vote until
+     * enough peers have confirmed this, and repeats the request until then.
      */
     record PinRequest() implements ControlMessage {}
 

@@ -3,8 +3,6 @@ package dev.multipaxos.wire.peer;
 /**
  * The routing and identity fields of every frame between nodes. They are filled in when the frame is sent.
  *
- * @param cluster the cluster
- * @param group the group
  * @param from the sender
  * @param to the intended receiver
  * @param storageId the id of the sender's data directory

@@ -17,16 +17,16 @@ public sealed interface Hello {
      * The handshake between two members.
      *
      * @param version the sender's {@link #PROTOCOL_VERSION}
-     * @param cluster the cluster id, derived from the founding record (the bootstrap configuration)
+     * @param cluster the cluster id, derived from the bootstrap record
      * @param group the group id
      * @param from the sender
      * @param to the intended receiver; 0 if the sender accepted the connection and does not know its peer yet
      * @param storageId the id of the sender's data directory
      * @param bootCount how many times that data directory has been opened
      * @param position the position up to which the sender's journal is durable
-     * @param bootstrapRecord the encoded founding record, byte for byte the same on all members
-     * @param incarnationId a number that differs each time the node is started. It distinguishes nodes that run on copies of
-     *     one data directory and have the same boot count. It is 0 if the sender runs an earlier version
+     * @param bootstrapRecord the encoded bootstrap record, byte for byte the same on all members
+     * @param incarnationId a number that differs each time the node is started. It distinguishes nodes that run on
+     *     copies of one data directory and have the same boot count. It is 0 if the sender runs an earlier version
      * @param levels the feature levels that the sender supports
      * @param address the sender's address, {@code host:port}; empty if the sender runs an earlier version
      * @param priority the sender's {@link Contact#priority}
@@ -141,7 +141,7 @@ public sealed interface Hello {
      * @param cluster the expected cluster id, or 0 to accept any cluster
      * @param group the group id
      * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator's client sets
-     *     this flag, because it does not know what runs at an address: a node (one group) or a host (many groups)
+     *     this flag, because it does not know what runs at an address: a node or a host
      * @param discovers whether the sender is a node that is looking for its cluster
      * @param member the member or host that the client wants to reach, or 0 for the one that accepts the connection
      */

@@ -18,10 +18,7 @@ import dev.multipaxos.wire.proto.HandshakeProto.RefusalCause;
 import dev.multipaxos.wire.stored.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes the handshake, which is the first frame of a connection in each direction. Stateless and
- * thread-safe.
- */
+/** Encodes and decodes the handshake. Stateless and thread-safe. */
 public final class HelloCodec {
     private static final Parser<HelloFrame> HELLO = HeaderFields.parser(HelloFrame.parser());
 

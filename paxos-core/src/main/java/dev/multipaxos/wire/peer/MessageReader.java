@@ -26,8 +26,8 @@ import java.util.List;
 final class MessageReader {
     /**
      * The maximum number of slot ranges in a message. The number is limited because a set of ranges is built one range
-     * at a time, which takes quadratic time. The worst case is a member that votes in every second slot of its ring
-     * (the buffer of slots in memory). The limit covers that case for a ring of the default size.
+     * at a time, which takes quadratic time. The worst case is a member that votes in every second slot of its ring.
+     * The limit covers that case for a ring of the default size.
      */
     static final int RANGES_MAX = 1024;
 

@@ -4,8 +4,8 @@ import com.google.protobuf.MessageLite;
 import dev.multipaxos.wire.HeaderWriter;
 
 /**
- * The message in the head (the header) of a frame, as an instance of a generated Protocol Buffers class. This form is
- * used for the kinds of message that are too rare to be worth encoding by hand.
+ * The message in the head of a frame, as an instance of a generated Protocol Buffers class. This form is used for the
+ * kinds of message that are too rare to be worth encoding by hand.
  *
  * @param kind the number of the field that holds the message
  * @param content the generated message

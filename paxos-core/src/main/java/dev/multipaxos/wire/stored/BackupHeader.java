@@ -138,9 +138,8 @@ public record BackupHeader(
     }
 
     /**
-     * {@return whether the file belongs to a backup of hosts (processes that run many groups)} Such a file contains the
-     * entries of many groups. The slot numbers of the file count batches of these entries. They are unrelated to the
-     * slots of any group.
+     * {@return whether the file belongs to a backup of hosts} Such a file contains the entries of many groups. The slot
+     * numbers of the file count batches of these entries. They are unrelated to the slots of any group.
      */
     public boolean isOfHosts() {
         return bootstrapConfig.group() == BootstrapConfig.CATALOG;
@@ -188,7 +187,6 @@ public record BackupHeader(
      * Decodes the output of {@link #encode}.
      *
      * @param bytes untrusted input
-     * @return the header
      * @throws WireException if the header is invalid, or its format is newer than this version supports
      */
     public static BackupHeader decode(Bytes bytes) throws WireException {

@@ -14,9 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The list of a checkpoint's files. A checkpoint is a snapshot that consists of the files of a state machine's
- * database. In the snapshot's bytes, the manifest takes the place of the application's data. It is followed by the
- * contents of the files, in order, and by {@link #TRAILER}.
+ * The list of a checkpoint's files. In the snapshot's bytes, the manifest takes the place of the application's data. It
+ * is followed by the contents of the files, in order, and by {@link #TRAILER}.
  */
 public record CheckpointManifest(List<Item> files) {
 

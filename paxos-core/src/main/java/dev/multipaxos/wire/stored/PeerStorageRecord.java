@@ -4,12 +4,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A journal record of the storage id that a peer had at first contact. This member accepts the peer only with that
- * storage id, which identifies the peer's data directory. If a peer returns with an empty disk, it has lost its votes
- * and must not be mistaken for the member that cast those votes.
+ * storage id. If a peer returns with an empty disk, it has lost its votes and must not be mistaken for the member that
+ * cast those votes.
  *
- * <p>The record is periodically rewritten with the peer's latest observed boot count (its number of starts) and journal
- * position, so that a stale copy of the peer's data directory can be detected. If there are several records for a peer,
- * the highest boot count and the highest position apply.
+ * <p>The record is periodically rewritten with the peer's latest observed boot count and journal position, so that a
+ * stale copy of the peer's data directory can be detected. If there are several records for a peer, the highest boot
+ * count and the highest position apply.
  *
  * @param node the peer
  * @param storageId the peer's storage id, not 0

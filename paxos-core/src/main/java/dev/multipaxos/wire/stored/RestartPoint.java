@@ -6,11 +6,11 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The boot count (the number of starts) and journal position that a data directory had when the node first started
- * after its latest contact with a peer. Peers use the restart point to detect a stale copy of the directory. The
- * current boot count and position are not sufficient for this, because every start raises both numbers. A stale copy
- * that is started often enough therefore has higher numbers than the original. The restart point, in contrast, is not
- * changed by further starts without peer contact.
+ * The boot count and journal position that a data directory had when the node first started after its latest contact
+ * with a peer. Peers use the restart point to detect a stale copy of the directory. The current boot count and position
+ * are not sufficient for this, because every start raises both numbers. A stale copy that is started often enough
+ * therefore has higher numbers than the original. The restart point, in contrast, is not changed by further starts
+ * without peer contact.
  *
  * @param bootCount the boot count of that start
  * @param position the durable journal position at that start

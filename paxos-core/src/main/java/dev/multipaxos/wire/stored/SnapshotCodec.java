@@ -36,7 +36,7 @@ public final class SnapshotCodec {
     /** The format without feature levels. */
     private static final int FORMAT_WITHOUT_LEVELS = 1;
 
-    /** The maximum size of a header, configuration or session. A cached response may have any size. */
+    /** The maximum size of a header, configuration or session. A cached result may have any size. */
     private static final int PART_BYTES_MAX = 1 << 20;
 
     private static final int PART_BYTES_FIRST = 4 << 10;
@@ -160,7 +160,7 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Reads the next part, which must be a cached response.
+     * Reads the next part, which must be a cached result.
      *
      * @throws WireException if the part is invalid
      * @throws IOException if {@code in} fails

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a snapshot that precede the state machine's bytes. The header comes first, followed by the
  * configurations and then the sessions. The header specifies how many configurations and sessions there are. Each
- * session is followed by its cached responses.
+ * session is followed by its cached results.
  */
 public sealed interface SnapshotPart {
 
@@ -93,15 +93,14 @@ public sealed interface SnapshotPart {
      * @param id the session id
      * @param lastUseMillis when the session was last used, in log time
      * @param floor the lowest sequence number that may still be pending
-     * @param results the number of cached responses that follow
+     * @param results the number of cached results that follow
      */
     record Session(long id, long lastUseMillis, long floor, int results) implements SnapshotPart {}
 
     /**
-     * A cached response of a session. Responses are in ascending order of sequence number.
+     * A cached result of a session. Results are in ascending order of sequence number.
      *
      * @param sequence the command's sequence number
-     * @param result the response
      */
     record CachedResult(long sequence, Bytes result) implements SnapshotPart {}
 }

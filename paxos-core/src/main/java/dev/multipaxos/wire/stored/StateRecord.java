@@ -8,7 +8,7 @@ import dev.multipaxos.wire.proto.HostProto;
 import java.io.IOException;
 
 /**
- * A small snapshot that is stored in the journal of a host (a process that runs many groups) instead of in a file.
+ * A small snapshot that is stored in the journal of a host instead of in a file.
  *
  * @param slot the last slot that the snapshot covers
  * @param content the content that a snapshot file would have

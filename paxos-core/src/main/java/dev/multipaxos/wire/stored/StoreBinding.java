@@ -13,10 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the data directory and the cluster that a store (the database of a durable state machine) belongs to. The
- * library saves its own state in the store as key-value entries. This binding shares the entry that holds the
- * {@link FeatureLevels}. Earlier versions would reject a separate entry, whereas they skip extra fields in the existing
- * entry.
+ * Identifies the data directory and the cluster that a store belongs to. The library saves its own state in the store
+ * as key-value entries. This binding shares the entry that holds the {@link FeatureLevels}. Earlier versions would
+ * reject a separate entry, whereas they skip extra fields in the existing entry.
  *
  * @param storageId the id of the data directory whose journal was applied to the store
  * @param cluster the id of the cluster or hosted group

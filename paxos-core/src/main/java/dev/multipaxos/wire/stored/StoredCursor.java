@@ -6,13 +6,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A consumer's named position in the change feed, which is the stream of executed commands. The members keep their
- * journals from that position on, up to a size limit.
+ * A consumer's named position in the change feed. The members keep their journals from that position on, up to a size
+ * limit.
  *
  * <p>The size of the log after the cursor is measured in steps of a sixteenth of the limit. Each time the log has grown
  * by another step, the current slot is recorded as a <i>mark</i>.
  *
- * @param name the name
  * @param id distinguishes the cursor from a deleted one with the same name
  * @param slot the slot of the first command that the consumer has not yet reported as processed
  * @param index the index of that command within its slot

@@ -12,7 +12,7 @@ import java.util.List;
  * The library's replicated metadata, in the form that is saved in a snapshot or in a state machine's own database.
  *
  * @param lastNodeId the last node id that the log has assigned, or 0
- * @param cursors the positions of the consumers of the change feed, which is the stream of executed commands
+ * @param cursors the positions of the consumers of the change feed
  * @param skippedFrom the first slot from which the list {@code skipped} is complete; 0 if no such list is kept
  * @param skipped the commands that are in the log but were not executed, in log order
  */

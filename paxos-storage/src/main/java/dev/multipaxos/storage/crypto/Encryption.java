@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  *  length of the id u16, 0 if the content is not encrypted   id …   salt 32 bytes   proof 16 bytes
  * </pre>
  *
- * @param keyId the id of the key
  * @param salt a random value chosen when the file was created. The file's own key is derived from the salt and the
  *     application's key ({@link Keyring})
  * @param proof a check value derived from the application's key and the salt. It reveals a wrong key that has the right

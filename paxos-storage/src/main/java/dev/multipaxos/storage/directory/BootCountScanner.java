@@ -12,10 +12,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Finds the highest boot count in the journal. The boot count numbers the runs of the storage: it increases at every
- * start. Every run begins by writing a batch (the records of one fsync), and every batch records the boot count of its
- * run. The file {@code MANIFEST} also stores the count, but the journal has the latest count even if that file is a
- * stale copy.
+ * Finds the highest boot count in the journal. The count increases at every start. Every run begins by writing a batch,
+ * and every batch records the boot count of its run. The file {@code MANIFEST} also stores the count, but the journal
+ * has the latest count even if that file is a stale copy.
  */
 final class BootCountScanner {
     private static final long NO_BATCH = -1;

@@ -37,8 +37,8 @@ public final class SpaceGauge {
     /**
      * The minimum volume size, in segments. Three of the six are needed for the journal: the active segment, the next
      * segment, and the previous segment, which is kept until a snapshot covers it. Of the other three, one is the
-     * reserve (a file that holds space for use on a full disk), one must stay free, and one is for snapshots and small
-     * files. A smaller volume could not accept values for long.
+     * {@link DiskReserve}, one must stay free, and one is for snapshots and small files. A smaller volume could not
+     * accept values for long.
      */
     private static final int VOLUME_SEGMENTS_MIN = 6;
 

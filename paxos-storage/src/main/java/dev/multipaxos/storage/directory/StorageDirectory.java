@@ -170,7 +170,7 @@ public final class StorageDirectory {
         return IdentityFile.decode(identity);
     }
 
-    /** Durably replaces the founding record (the bootstrap configuration). */
+    /** Durably replaces the bootstrap record. */
     public void replaceBootstrapConfig(Bytes bootstrapRecord) throws IOException {
         IdentityFile before = owner();
         IdentityFile next = new IdentityFile(

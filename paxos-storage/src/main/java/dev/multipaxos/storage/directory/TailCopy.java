@@ -14,11 +14,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Moves the tail of the journal to a new segment during recovery. The tail is the data after the last sync mark, which
- * is a stored journal position below which all data is known to be durable. The tail is moved because, after a failed
- * fsync, the operating system may treat pages as written although they are not on disk. Such pages are not repaired by
- * another fsync, nor by rewriting the same bytes in place (docs/internals/storage.md, "Recovery at startup"). Only
- * writing to a new file is reliable.
+ * Moves the tail of the journal to a new segment during recovery. The tail is the data after the last sync mark (see
+ * {@code JournalRecovery}). The tail is moved because, after a failed fsync, the operating system may treat pages as
+ * written although they are not on disk. Such pages are not repaired by another fsync, nor by rewriting the same bytes
+ * in place (docs/internals/storage.md, "Recovery at startup"). Only writing to a new file is reliable.
  *
  * <p>The old segment then ends at the last sync mark, and its data after that mark is never read again. The new segment
  * continues from that mark, so no part of a segment file is ever written twice. The copied records keep their journal

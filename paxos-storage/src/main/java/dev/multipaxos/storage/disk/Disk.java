@@ -33,7 +33,6 @@ public interface Disk {
      * Creates an empty file and opens it for reading and writing.
      *
      * @param name the file name, which must not exist yet
-     * @return the file
      * @throws IOException if an I/O error occurs
      */
     DiskFile create(String name) throws IOException;
@@ -43,7 +42,6 @@ public interface Disk {
      *
      * @param name the file name
      * @param writable false to open it for reading only
-     * @return the file
      * @throws IOException if an I/O error occurs
      */
     DiskFile open(String name, boolean writable) throws IOException;

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A summary of a journal batch (the records appended between two syncs), with one entry for each group in the batch. An
- * entry holds the ballot that the group had promised at the end of the batch, and the range of slots that the group's
- * records cover. Instances are reused to avoid garbage.
+ * A summary of a journal batch, with one entry for each group in the batch. An entry holds the ballot that the group
+ * had promised at the end of the batch, and the range of slots that the group's records cover. Instances are reused to
+ * avoid garbage.
  */
 public final class BatchSummary {
     private int count;

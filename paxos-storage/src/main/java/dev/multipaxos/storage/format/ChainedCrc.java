@@ -9,10 +9,9 @@ import java.util.zip.CRC32C;
  * id, the storage id, the segment id, the file offset and the CRC of the preceding record. One check thus detects bit
  * rot, a misdirected write, a stale page and a swapped segment.
  *
- * <p>Each batch (the records of one fsync) begins with a header. The header's CRC is computed as if no record preceded
- * it, and the header stores the preceding CRC as a field. The header can therefore be recognised even if it follows a
- * corrupt record. Recovery uses the headers that follow a bad record to distinguish corruption from a torn write at the
- * end of the journal.
+ * <p>Each batch begins with a header. The header's CRC is computed as if no record preceded it, and the header stores
+ * the preceding CRC as a field. The header can therefore be recognised even if it follows a corrupt record. Recovery
+ * uses the headers that follow a bad record to distinguish corruption from a torn write at the end of the journal.
  *
  * <p>Not thread-safe.
  */

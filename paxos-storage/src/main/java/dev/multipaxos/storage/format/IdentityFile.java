@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param storageId a random number, not 0
  * @param formattedWith the bootstrap configuration at the time of formatting. The CRCs of the journal's records are
  *     seeded with a hash of this configuration
- * @param replacedBootstrapRecord the bootstrap configuration that replaced {@code formattedWith}; null if the configuration
- *     never changed
+ * @param replacedBootstrapRecord the bootstrap configuration that replaced {@code formattedWith}; null if the
+ *     configuration never changed
  * @param required the requirements for opening the directory (such as a minimum library version), as bytes that the
  *     storage does not interpret; empty if there are none
  */

@@ -20,8 +20,6 @@ import java.util.TreeMap;
  * manifest has no fields after {@code segments}.
  *
  * @param sequence incremented with each replacement
- * @param storageId the storage id
- * @param bootCount how many times the storage has been opened
  * @param durable a journal position below which all data was durable when the manifest was written
  * @param segments the ids of the segments, in order
  * @param start the journal position at which the first segment starts; the journal before it is trimmed

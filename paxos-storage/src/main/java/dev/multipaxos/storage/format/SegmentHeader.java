@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * an encrypted file.
  *
  * @param node the node id
- * @param cluster the hash of the founding record (the bootstrap configuration)
- * @param storageId the storage id
+ * @param cluster the hash of the bootstrap record
  * @param segment the random id of the segment
  * @param bytes the size of the file
  * @param logicalStart the journal position of the first record

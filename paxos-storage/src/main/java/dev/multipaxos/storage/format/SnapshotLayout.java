@@ -186,7 +186,6 @@ public final class SnapshotLayout {
     /**
      * Reads the header and the trailer.
      *
-     * @param file the file
      * @param path the file's path, for messages
      * @return the snapshot's id
      * @throws StorageException if the file is corrupt, incomplete, of an unknown version or from another cluster, or if

@@ -15,7 +15,6 @@ public interface DirectoryVisitor {
      * Visits the identity of the directory.
      *
      * @param node the node id
-     * @param storageId the storage id
      * @param bootstrapRecord the cluster's bootstrap configuration, as opaque bytes
      */
     default void identity(int node, long storageId, Bytes bootstrapRecord) {}
@@ -23,7 +22,6 @@ public interface DirectoryVisitor {
     /**
      * Visits the manifest, which lists the expected content of the directory.
      *
-     * @param bootCount the number of times the storage was opened
      * @param durable a journal position below which all data was durable when the manifest was written
      * @param segments the files of the journal, in order
      */
@@ -32,7 +30,6 @@ public interface DirectoryVisitor {
     /**
      * Visits the point up to which a group's records have been trimmed.
      *
-     * @param group the group
      * @param upTo the last slot that can no longer be recovered from the journal alone
      */
     default void trimmed(int group, long upTo) {}
@@ -48,7 +45,7 @@ public interface DirectoryVisitor {
     default void segment(String file, int bytes, long position, long firstBatch) {}
 
     /**
-     * Visits a batch, which is the data made durable by one fsync. The batch's records are visited next.
+     * Visits a batch. The batch's records are visited next.
      *
      * @param file the segment
      * @param offset the offset in the segment
@@ -61,7 +58,6 @@ public interface DirectoryVisitor {
     /**
      * Visits a group's promised ballot, as recorded in a batch.
      *
-     * @param group the group
      * @param round the round of the ballot promised at the end of the batch
      * @param node the node of that ballot
      */
@@ -90,7 +86,6 @@ public interface DirectoryVisitor {
      * @param slotFrom the first slot that it touches, or 0
      * @param slotTo the last slot that it touches, or 0
      * @param bodyBytes the number of appended bytes
-     * @param keyId the id of the key
      */
     default void encryptedRecord(
             String file, long offset, int group, int kind, long slotFrom, long slotTo, int bodyBytes, String keyId) {}
@@ -99,7 +94,6 @@ public interface DirectoryVisitor {
      * Reports that a segment or snapshot needs a key. Called once for each key, after the file has been visited.
      *
      * @param file the file name
-     * @param keyId the id of the key
      */
     default void encrypted(String file, String keyId) {}
 

@@ -18,9 +18,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Writes the journal. A batch consists of the records between two syncs, and costs one gathering write and one fsync.
- * The journal moves to the next segment only when all records in the current segment are durable. A segment that has a
- * successor therefore never ends with a torn write.
+ * Writes the journal. A batch costs one gathering write and one fsync. The journal moves to the next segment only when
+ * all records in the current segment are durable. A segment that has a successor therefore never ends with a torn
+ * write.
  *
  * <p>Owned by the storage thread. That thread must not be interrupted, because an interrupt would close the file.
  */
@@ -34,8 +34,7 @@ public final class Journal {
      * @param crc the CRC of the last record
      * @param batch the number of the last batch
      * @param marks the summary of that batch, with one entry for each group
-     * @param mark a sync mark, which is a journal position below which all data was durable. All records lie below this
-     *     position
+     * @param mark a sync mark (see {@link JournalRecovery}). All records lie below this position
      * @param unmarked true if no header in the journal marks the last records as durable yet
      */
     public record End(Segment segment, int end, int crc, long batch, BatchSummary marks, long mark, boolean unmarked) {}
@@ -128,7 +127,7 @@ public final class Journal {
 
     /**
      * Writes the first batch after startup. This batch has no records. Its header marks the recovered records as
-     * durable, and stores the boot count (the number of times that the storage has been opened).
+     * durable, and stores the boot count.
      */
     public void begin() throws IOException {
         unmarked = true;

@@ -273,9 +273,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Fails if a batch's boot count is so high that the manifest must be an old copy. The boot count is the number of
-     * the run that wrote the batch. Opening the directory has already scanned for boot counts, but that scan stops at
-     * the first corrupt batch header.
+     * Fails if a batch's boot count is so high that the manifest must be an old copy. Opening the directory has already
+     * scanned for boot counts, but that scan stops at the first corrupt batch header.
      */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {

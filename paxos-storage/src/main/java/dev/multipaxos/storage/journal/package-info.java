@@ -1,4 +1,4 @@
-/** Writes, reads, recovers and trims the journal (write-ahead log). Internal. */
+/** Writes, reads, recovers and trims the journal. Internal. */
 @NullMarked
 package dev.multipaxos.storage.journal;
 

@@ -35,10 +35,9 @@ import org.slf4j.LoggerFactory;
  * committed. An unreadable snapshot is not returned as the latest until it can be read again. A snapshot from another
  * cluster or from a later library version is never deleted.
  *
- * <p>The file name records the state of a snapshot. A snapshot is unverified (on trial) until a state machine has been
- * restored from it. The snapshot is then promoted, which means that it replaces the journal up to its slot. If the
- * verification does not succeed, the snapshot is discarded. Changing the state needs only a rename, which succeeds even
- * on a full disk.
+ * <p>The file name records the state of a snapshot. A snapshot is unverified until a state machine has been restored
+ * from it. The snapshot is then promoted, and replaces the journal up to its slot. If the verification does not
+ * succeed, the snapshot is discarded. Changing the state needs only a rename, which succeeds even on a full disk.
  *
  * <p>Thread-safe. Every method may block on the disk. Writing and reading a snapshot's content do not wait for other
  * threads.

@@ -29,9 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a data directory in the same way as the storage does at startup, but modifies no file. Where startup would
  * fail, the inspection reports the problem and continues. The inspection distinguishes corruption from a torn write by
- * the same rule as {@link JournalRecovery}: a bad record is corruption if it lies below the highest sync mark (a
- * journal position that is recorded as durable). These checks need no encryption key; a record whose key is missing is
- * reported as encrypted.
+ * the same rule as {@link JournalRecovery}: a bad record is corruption if it lies below the highest sync mark. These
+ * checks need no encryption key; a record whose key is missing is reported as encrypted.
  */
 public final class Inspection {
     private final Disk disk;

@@ -185,19 +185,13 @@ public final class HostClient implements AutoCloseable {
          * address of a load balancer works too: any host relays the connection to a host that the client cannot reach.
          *
          * @param servers the addresses, each as {@code host:port}
-         * @return this
          */
         public Builder servers(String... servers) {
             delegate.servers(servers);
             return this;
         }
 
-        /**
-         * Sets the timeout of calls that specify no deadline. The default is 10 s.
-         *
-         * @param deadline the timeout
-         * @return this
-         */
+        /** Sets the timeout of calls that specify no deadline. The default is 10 s. */
         public Builder deadline(Duration deadline) {
             delegate.deadline(deadline);
             return this;
@@ -207,9 +201,6 @@ public final class HostClient implements AutoCloseable {
          * Sets how long the client waits for a silent host before it tries another. The default is 1 s, and the
          * interval doubles with each consecutive retry. Two round trips and the transfer of a large frame do not count.
          * If a slow leader confirms that it still leads, the client waits for up to 16 intervals.
-         *
-         * @param retryInterval the interval
-         * @return this
          */
         public Builder retryInterval(Duration retryInterval) {
             delegate.retryInterval(retryInterval);
@@ -219,9 +210,6 @@ public final class HostClient implements AutoCloseable {
         /**
          * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
          * default is 2 s.
-         *
-         * @param connectDeadline the timeout
-         * @return this
          */
         public Builder connectDeadline(Duration connectDeadline) {
             delegate.connectDeadline(connectDeadline);
@@ -234,7 +222,6 @@ public final class HostClient implements AutoCloseable {
          *
          * @param calls the maximum number of pending calls
          * @param bytes the maximum total size of their encoded commands and queries
-         * @return this
          */
         public Builder inFlight(int calls, long bytes) {
             delegate.inFlight(calls, bytes);
@@ -246,7 +233,6 @@ public final class HostClient implements AutoCloseable {
          * dev.multipaxos.Limits#valueBytes}.
          *
          * @param valueBytes the size in bytes
-         * @return this
          */
         public Builder valueBytes(int valueBytes) {
             delegate.valueBytes(valueBytes);
@@ -258,7 +244,6 @@ public final class HostClient implements AutoCloseable {
          * dev.multipaxos.Limits#frameBytes}.
          *
          * @param frameBytes the size in bytes
-         * @return this
          */
         public Builder frameBytes(int frameBytes) {
             delegate.frameBytes(frameBytes);
@@ -269,7 +254,6 @@ public final class HostClient implements AutoCloseable {
          * Sets whether to use Linux's native epoll where it is available. The default is true.
          *
          * @param nativeEpoll false to use Java NIO on all platforms
-         * @return this
          */
         public Builder nativeEpoll(boolean nativeEpoll) {
             delegate.nativeEpoll(nativeEpoll);
@@ -280,7 +264,6 @@ public final class HostClient implements AutoCloseable {
          * Enables TLS. By default the client uses plaintext.
          *
          * @param tls the client's identity and the certificates that it trusts
-         * @return this
          */
         public Builder tls(Tls tls) {
             delegate.tls(tls);
@@ -294,7 +277,6 @@ public final class HostClient implements AutoCloseable {
          * sessions are then opened and renewed more often.
          *
          * @param sessionIdle the time, from 1 ms to 20 s
-         * @return this
          */
         public Builder sessionIdle(Duration sessionIdle) {
             delegate.keepAliveInterval(Objects.requireNonNull(sessionIdle, "sessionIdle"));

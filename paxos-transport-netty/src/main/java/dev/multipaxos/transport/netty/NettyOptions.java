@@ -99,7 +99,6 @@ public record NettyOptions(
     /**
      * Changes the timeout for connecting. The handshake that follows has a separate timeout of the same length.
      *
-     * @param handshakeDeadline the new timeout
      * @return the changed copy
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
@@ -110,7 +109,6 @@ public record NettyOptions(
     /**
      * Changes the interval between pings.
      *
-     * @param pingInterval the new interval
      * @return the changed copy
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
@@ -258,23 +256,13 @@ public record NettyOptions(
 
         private Builder() {}
 
-        /**
-         * Sets {@link NettyOptions#handshakeDeadline}. The default is 5 s.
-         *
-         * @param handshakeDeadline the timeout
-         * @return this
-         */
+        /** Sets {@link NettyOptions#handshakeDeadline}. The default is 5 s. */
         public Builder handshakeDeadline(Duration handshakeDeadline) {
             this.handshakeDeadline = handshakeDeadline;
             return this;
         }
 
-        /**
-         * Sets {@link NettyOptions#pingInterval}. The default is 5 s.
-         *
-         * @param pingInterval the interval
-         * @return this
-         */
+        /** Sets {@link NettyOptions#pingInterval}. The default is 5 s. */
         public Builder pingInterval(Duration pingInterval) {
             this.pingInterval = pingInterval;
             return this;
@@ -284,7 +272,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#peerOutboundBytesMax}. The default is 16 MiB.
          *
          * @param peerOutboundBytesMax the limit in bytes
-         * @return this
          */
         public Builder peerOutboundBytesMax(int peerOutboundBytesMax) {
             this.peerOutboundBytesMax = peerOutboundBytesMax;
@@ -295,7 +282,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#clientOutboundBytesMax}. The default is 8 MiB.
          *
          * @param clientOutboundBytesMax the limit in bytes
-         * @return this
          */
         public Builder clientOutboundBytesMax(int clientOutboundBytesMax) {
             this.clientOutboundBytesMax = clientOutboundBytesMax;
@@ -306,7 +292,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#clientConnectionsMax}. The default is 1,024.
          *
          * @param clientConnectionsMax the limit, or 0 to serve no clients
-         * @return this
          */
         public Builder clientConnectionsMax(int clientConnectionsMax) {
             this.clientConnectionsMax = clientConnectionsMax;
@@ -318,7 +303,6 @@ public record NettyOptions(
          *
          * @param reconnectMin the initial backoff
          * @param reconnectMax the maximum backoff
-         * @return this
          */
         public Builder reconnect(Duration reconnectMin, Duration reconnectMax) {
             this.reconnectMin = reconnectMin;
@@ -330,7 +314,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#bulkIdle}. The default is 10 s.
          *
          * @param bulkIdle the idle time
-         * @return this
          */
         public Builder bulkIdle(Duration bulkIdle) {
             this.bulkIdle = bulkIdle;
@@ -341,7 +324,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#eventLoopThreads}. The default is 1.
          *
          * @param eventLoopThreads the number of threads
-         * @return this
          */
         public Builder eventLoopThreads(int eventLoopThreads) {
             this.eventLoopThreads = eventLoopThreads;
@@ -352,7 +334,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#sharesThread}. The default is true.
          *
          * @param sharesThread false to give the node its own thread
-         * @return this
          */
         public Builder sharesThread(boolean sharesThread) {
             this.sharesThread = sharesThread;
@@ -363,7 +344,6 @@ public record NettyOptions(
          * Sets {@link NettyOptions#nativeEpoll}. The default is true.
          *
          * @param nativeEpoll false to use Java NIO on all platforms
-         * @return this
          */
         public Builder nativeEpoll(boolean nativeEpoll) {
             this.nativeEpoll = nativeEpoll;
@@ -373,7 +353,6 @@ public record NettyOptions(
         /**
          * Builds the options.
          *
-         * @return the options
          * @throws IllegalArgumentException if any option is invalid; the message lists all problems
          */
         public NettyOptions build() {

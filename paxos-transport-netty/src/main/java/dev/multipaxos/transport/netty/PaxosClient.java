@@ -80,7 +80,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
      * @param answers the codec for results; it must match the members' codec
      * @param <C> the type of commands and queries
      * @param <R> the result type
-     * @return a builder
      */
     public static <C, R> Builder<C, R> builder(Codec<C> commands, Codec<R> answers) {
         return new Builder<>(Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(answers, "answers"));
@@ -208,19 +207,13 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * reach.
          *
          * @param servers the addresses, each as {@code host:port}
-         * @return this
          */
         public Builder<C, R> servers(String... servers) {
             this.servers = List.of(servers);
             return this;
         }
 
-        /**
-         * Sets the timeout of calls that specify no deadline. The default is 10 s.
-         *
-         * @param deadline the timeout
-         * @return this
-         */
+        /** Sets the timeout of calls that specify no deadline. The default is 10 s. */
         public Builder<C, R> deadline(Duration deadline) {
             this.deadline = Objects.requireNonNull(deadline, "deadline");
             return this;
@@ -230,9 +223,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * Sets how long the client waits for a silent member before it tries another. The default is 1 s, and the
          * interval doubles with each consecutive retry. Two round trips and the transfer of a large frame do not count.
          * If a slow leader confirms that it still leads, the client waits for up to 16 intervals.
-         *
-         * @param retryInterval the interval
-         * @return this
          */
         public Builder<C, R> retryInterval(Duration retryInterval) {
             this.retryInterval = Objects.requireNonNull(retryInterval, "retryInterval");
@@ -242,9 +232,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         /**
          * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
          * default is 2 s.
-         *
-         * @param connectDeadline the timeout
-         * @return this
          */
         public Builder<C, R> connectDeadline(Duration connectDeadline) {
             this.connectDeadline = Objects.requireNonNull(connectDeadline, "connectDeadline");
@@ -257,7 +244,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          *
          * @param calls the maximum number of pending calls
          * @param bytes the maximum total size of their encoded commands and queries
-         * @return this
          */
         public Builder<C, R> inFlight(int calls, long bytes) {
             callsMax = calls;
@@ -270,7 +256,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * {@link Limits#valueBytes}, because the members reject a larger command ({@link PaxosException.NotExecuted}).
          *
          * @param valueBytes the encoded size in bytes
-         * @return this
          */
         public Builder<C, R> valueBytes(int valueBytes) {
             valueBytesMax = valueBytes;
@@ -282,7 +267,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * the client's limit is smaller, a response that exceeds the limit closes the client's connection.
          *
          * @param frameBytes the size in bytes
-         * @return this
          */
         public Builder<C, R> frameBytes(int frameBytes) {
             frameBytesMax = frameBytes;
@@ -293,7 +277,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * Sets the group to call. The default is 1.
          *
          * @param group the group's id
-         * @return this
          */
         public Builder<C, R> group(int group) {
             this.group = group;
@@ -304,7 +287,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * Sets whether to use Linux's native epoll where it is available. The default is true.
          *
          * @param nativeEpoll false to use Java NIO on all platforms
-         * @return this
          */
         public Builder<C, R> nativeEpoll(boolean nativeEpoll) {
             this.nativeEpoll = nativeEpoll;
@@ -315,7 +297,6 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
          * Enables TLS. By default the client uses plaintext.
          *
          * @param tls the client's identity and the certificates that it trusts
-         * @return this
          */
         public Builder<C, R> tls(Tls tls) {
             this.tls = Objects.requireNonNull(tls, "tls");

@@ -53,7 +53,6 @@ public final class Tls {
      *     ignored
      * @param key the certificate's unencrypted private key; it may be the same file as {@code certificates}
      * @param authorities the certificates of the trusted CAs
-     * @return the configuration
      */
     public static Tls pem(Path certificates, Path key, Path authorities) {
         return new Tls(new PemFiles(
@@ -68,7 +67,6 @@ public final class Tls {
      * @param file the key store. It must contain one key with its certificate chain. It must also contain the
      *     certificates of the trusted CAs, stored as trusted certificate entries
      * @param password the password of both the key store and the key
-     * @return the configuration
      */
     public static Tls keyStore(Path file, String password) {
         return new Tls(

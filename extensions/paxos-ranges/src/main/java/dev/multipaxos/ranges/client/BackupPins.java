@@ -146,8 +146,8 @@ public final class BackupPins {
     }
 
     /**
-     * Finds the ranges that have keys or are receiving keys in a transfer (a split or merge). The transfers are read
-     * before the list of ranges. In the opposite order, a transfer that ends between the two reads could be missed.
+     * Finds the ranges that have keys or are receiving keys in a transfer. The transfers are read before the list of
+     * ranges. In the opposite order, a transfer that ends between the two reads could be missed.
      */
     private CompletableFuture<Void> lookUpOwners() {
         return admin.transfers()

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the ranges and to the directory, the group that maps keys to ranges. Each range has a clock from
- * which it assigns timestamps. Each command carries the highest clock value that this caller has seen, so clock values
- * propagate between ranges. Thread-safe.
+ * Sends requests to the ranges and to the directory. Each range has a clock from which it assigns timestamps. Each
+ * command carries the highest clock value that this caller has seen, so clock values propagate between ranges.
+ * Thread-safe.
  */
 public final class Caller {
 
@@ -78,10 +78,9 @@ public final class Caller {
     }
 
     /**
-     * Reports to the directory the highest clock value that this caller has seen. New clients start their views
-     * (snapshot reads) at the reported value. Otherwise they might pick a timestamp that is too old for some range to
-     * read. Normally the report is sent only occasionally. While the value is ahead of real time, the report is sent
-     * often.
+     * Reports to the directory the highest clock value that this caller has seen. New clients start their views at the
+     * reported value. Otherwise they might pick a timestamp that is too old for some range to read. Normally the report
+     * is sent only occasionally. While the value is ahead of real time, the report is sent often.
      */
     public CompletableFuture<?> reportClock() {
         return read(

@@ -95,9 +95,8 @@ final class Commit {
         if (lowestWritten == null) {
             return check();
         }
-        // The coordinator, the range that records the decision, is the range of the lowest written key. All
-        // transactions follow this rule. If competing transactions chose different coordinators, each would hold keys
-        // that the other needs.
+        // The coordinator is the range of the lowest written key. All transactions follow this rule. If competing
+        // transactions chose different coordinators, each would hold keys that the other needs.
         int coordinator = lowestWritten.range();
         Part own = requireNonNull(parts.get(coordinator)).build();
         return caller.stamp()

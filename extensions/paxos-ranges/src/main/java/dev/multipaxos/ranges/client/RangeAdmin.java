@@ -94,7 +94,7 @@ public final class RangeAdmin {
         return change(command, key, new RetryBackoff(caller.groups, deadline), false);
     }
 
-    /** {@return the transfers (splits and merges) in progress; only as many as fit into one response} */
+    /** {@return the transfers in progress; only as many as fit into one response} */
     CompletableFuture<List<Transfer>> transfers() {
         return query(Request.newBuilder().setTransfers(Nothing.getDefaultInstance()))
                 .thenApply(Response::getTransfersList);
@@ -129,9 +129,8 @@ public final class RangeAdmin {
     }
 
     /**
-     * Sends the command repeatedly to the directory, the group that maps keys to ranges. Each time, the directory
-     * records a new transfer of keys, reports that a transfer is in progress, or reports that the split or merge is
-     * done.
+     * Sends the command repeatedly to the directory. Each time, the directory records a new transfer of keys, reports
+     * that a transfer is in progress, or reports that the split or merge is done.
      */
     private CompletableFuture<Void> change(
             Supplier<CompletableFuture<Response>> command,

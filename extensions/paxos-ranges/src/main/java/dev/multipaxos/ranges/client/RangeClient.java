@@ -61,9 +61,9 @@ public final class RangeClient {
     }
 
     /**
-     * Reads one key linearizably. If a transaction holds (has locked) the key, the read waits for that transaction. The
-     * read does not wait for any transaction that locks the key later, because such a transaction cannot have been
-     * acknowledged before the read began (R7).
+     * Reads one key linearizably. If a transaction holds the key, the read waits for that transaction. The read does
+     * not wait for any transaction that locks the key later, because such a transaction cannot have been acknowledged
+     * before the read began (R7).
      */
     public CompletableFuture<Page> get(ByteString key) {
         Set<Long> met = new HashSet<>();
@@ -125,8 +125,8 @@ public final class RangeClient {
     }
 
     /**
-     * Advances the clock from which a range assigns timestamps, by proposing one log entry. A view (a snapshot read)
-     * must wait until that clock has reached the view's timestamp. All waiting views share the entry (R8).
+     * Advances the clock from which a range assigns timestamps, by proposing one log entry. A view must wait until that
+     * clock has reached the view's timestamp. All waiting views share the entry (R8).
      */
     CompletableFuture<Response> advanceClock(int range) {
         SharedCall<Response> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());

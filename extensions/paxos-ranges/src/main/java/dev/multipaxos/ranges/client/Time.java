@@ -17,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's source of time. It never uses the local wall clock directly. It either uses a clock with a guaranteed
- * error bound (a bounded clock), or reads the clock of a host that runs the directory group. Times are microseconds
- * since 1970. Thread-safe.
+ * A client's source of time. It never uses the local wall clock directly. It either uses a bounded clock, or reads the
+ * clock of a host that runs the directory group. Times are microseconds since 1970. Thread-safe.
  */
 final class Time {
 
@@ -46,7 +45,7 @@ final class Time {
 
     private static final long REFRESH_IF_AHEAD_NANOS = 500_000_000;
 
-    /** How long a view (a snapshot read) waits for the directory in {@link #refreshForView}. */
+    /** How long a view waits for the directory in {@link #refreshForView}. */
     private static final long REFRESH_NANOS_MAX = 200_000_000;
 
     // How long a reading from a host is used before a new one is requested. The first value applies if the host's clock
@@ -100,9 +99,9 @@ final class Time {
     }
 
     /**
-     * Queries the directory before a view (a snapshot read), unless that was done recently. The response reports the
-     * highest clock value of any range. If that value is ahead of real time, the view needs it to choose a high enough
-     * timestamp. If the directory is unavailable, the view is delayed only briefly.
+     * Queries the directory before a view, unless that was done recently. The response reports the highest clock value
+     * of any range. If that value is ahead of real time, the view needs it to choose a high enough timestamp. If the
+     * directory is unavailable, the view is delayed only briefly.
      */
     CompletableFuture<?> refreshForView(long seen) {
         Reading reading = last;

@@ -10,8 +10,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Resolves transactions that span several ranges, regardless of which client started them. To resolve a transaction is
- * to learn its outcome and finish it, which unlocks its keys. Each such transaction has a coordinator, which is the
- * range that records the decision to commit. Thread-safe.
+ * to learn its outcome and finish it, which unlocks its keys. Thread-safe.
  */
 public final class TransactionResolver {
 
@@ -52,9 +51,9 @@ public final class TransactionResolver {
 
     /**
      * An undecided transaction expires when the coordinator's clock passes the transaction's deadline. That clock might
-     * be far ahead of real time. With bounded clocks (clocks with a guaranteed error bound), it would then stand still
-     * until real time catches up. This method therefore advances that clock in small steps, slightly slower than real
-     * time, so that the transaction still expires.
+     * be far ahead of real time. With bounded clocks, it would then stand still until real time catches up. This method
+     * therefore advances that clock in small steps, slightly slower than real time, so that the transaction still
+     * expires.
      */
     private CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock, long clock) {
         Request.Builder request = Request.newBuilder().setAsk(holder).setSeen(clock);

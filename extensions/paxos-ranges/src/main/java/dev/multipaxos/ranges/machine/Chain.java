@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of one key. A version is a value or a deletion, with the timestamp of its write. Overwritten versions
- * are kept in small blocks, so that a subclass can read and write a long history piece by piece.
+ * The versions of one key. Overwritten versions are kept in small blocks, so that a subclass can read and write a long
+ * history piece by piece.
  */
 class Chain {
 

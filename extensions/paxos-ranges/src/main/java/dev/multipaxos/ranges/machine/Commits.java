@@ -25,11 +25,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
- * still valid. A <i>part</i> is the share of a transaction that lies in this range. An <i>update</i> is a {@code
- * require} or {@code add} on a key that holds a number. The range evaluates the updates. A transaction across several
- * ranges uses two-phase commit, in which each range first <i>prepares</i> its part by locking the keys. R1 to R11 are
- * the rules of {@code docs/internals/ranges.md}.
+ * Certifies transactions in a range and applies their writes. A <i>part</i> is the share of a transaction that lies in
+ * this range. An <i>update</i> is a {@code require} or {@code add} on a key that holds a number. The range evaluates
+ * the updates. A transaction across several ranges uses two-phase commit, in which each range first <i>prepares</i> its
+ * part by locking the keys. R1 to R11 are the rules of {@code docs/internals/ranges.md}.
  */
 final class Commits {
 

@@ -49,8 +49,8 @@ public final class DirectoryMachine implements StateMachine<Request, Response> {
 
     /**
      * The highest clock value of any range, as reported by the hosts. (Each range assigns timestamps from its own
-     * clock.) Clients use this value as the minimum timestamp of their views (snapshot reads). The value is not saved
-     * in this state machine's snapshots, because the hosts report it again.
+     * clock.) Clients use this value as the minimum timestamp of their views. The value is not saved in this state
+     * machine's snapshots, because the hosts report it again.
      */
     private long highestClock;
 

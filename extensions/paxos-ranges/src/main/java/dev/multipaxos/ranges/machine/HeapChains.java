@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the chains (the versions of each key) in a sorted map. A small hash table of recently used chains avoids most
- * lookups in that map for busy keys. A hash table of all keys would need a third more memory for small values.
+ * Keeps the chains in a sorted map. A small hash table of recently used chains avoids most lookups in that map for busy
+ * keys. A hash table of all keys would need a third more memory for small values.
  */
 final class HeapChains implements Chains {
 

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The prepared transactions of a range and the keys that they hold (have locked). Owned by the apply thread. */
+/** The prepared transactions of a range and the keys that they hold. Owned by the apply thread. */
 final class PreparedTransactions {
 
     private final Map<Long, Held> byTransaction = new TreeMap<>();

@@ -108,11 +108,11 @@ final class RangeState {
     }
 
     /**
-     * Advances the clock to log time, which is the time given by the log's timestamps. A clock that is already ahead of
-     * log time keeps advancing, but 10% slower than log time. The clock must not stop, because prepared transactions
-     * must still expire and versions must still age. While it is ahead, the clock advances in steps. A step has a
-     * minimum size, so that rounding log time to milliseconds has no noticeable effect. A step also has a maximum size,
-     * so that the clock does not follow a jump of log time.
+     * Advances the clock to log time. A clock that is already ahead of log time keeps advancing, but 10% slower than
+     * log time. The clock must not stop, because prepared transactions must still expire and versions must still age.
+     * While it is ahead, the clock advances in steps. A step has a minimum size, so that rounding log time to
+     * milliseconds has no noticeable effect. A step also has a maximum size, so that the clock does not follow a jump
+     * of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);

@@ -15,10 +15,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps the chains (the versions of each key) in a store, with a write-back cache. Scans bypass the cache, so that they
- * cannot fill it.
- */
+/** Keeps the chains in a store, with a write-back cache. Scans bypass the cache, so that they cannot fill it. */
 final class StoredChains implements Chains {
 
     /** The approximate heap usage of a cached chain, excluding its key and versions. */

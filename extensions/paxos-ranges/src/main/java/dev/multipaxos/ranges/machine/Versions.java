@@ -16,9 +16,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of a range's keys. A version is a value or a deletion, with the timestamp of its write. The same
- * sequence of calls produces the same versions on all members, even if a member restores a snapshot between two calls.
- * Owned by the apply thread.
+ * The versions of a range's keys. The same sequence of calls produces the same versions on all members, even if a
+ * member restores a snapshot between two calls. Owned by the apply thread.
  */
 final class Versions {
 

@@ -97,7 +97,7 @@ public final class HeapGuard {
     /**
      * Proposes the claim to a range, unless some host is too old to read claims. Claims were added in version 2 of the
      * request format. A host that leads no range may not know yet whether all hosts support that version. In that case,
-     * it first asks the directory (the group that maps keys to ranges).
+     * it first asks the directory.
      */
     private void block(Caller via, int range) {
         Request.Builder command = Request.newBuilder()

@@ -20,10 +20,7 @@ public interface Hosting {
      */
     record Led(int range, long chosenUpTo, boolean isAwake) {}
 
-    /**
-     * {@return the ranges that this host leads} The call does not wake a quiescent range, which is an idle range whose
-     * timers are stopped.
-     */
+    /** {@return the ranges that this host leads} The call does not wake a quiescent range. */
     List<Led> led();
 
     /** {@return the ranges that the given host leads, selected from the given groups} */

@@ -67,8 +67,8 @@ public final class Maintenance {
     }
 
     /**
-     * Bootstraps the directory (the group that maps keys to ranges) and the first range. If either group has been
-     * removed, it is not recreated, because the new, empty group would claim keys that other ranges own.
+     * Bootstraps the directory and the first range. If either group has been removed, it is not recreated, because the
+     * new, empty group would claim keys that other ranges own.
      */
     private CompletableFuture<Void> bootstrap() {
         Request request = Request.newBuilder().setKnows(GroupNames.FIRST).build();

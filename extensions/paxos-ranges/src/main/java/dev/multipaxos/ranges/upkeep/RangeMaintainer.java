@@ -138,10 +138,10 @@ final class RangeMaintainer {
     }
 
     /**
-     * Removes the range once it is no longer listed in the directory (the map from keys to ranges) and has no
-     * unfinished commit. An unlisted range never receives keys again, so it coordinates no new commits. The commits
-     * that it already coordinates must finish first: if a client asks a removed range for the outcome of a transaction,
-     * the client treats the transaction as aborted.
+     * Removes the range once it is no longer listed in the directory and has no unfinished commit. An unlisted range
+     * never receives keys again, so it coordinates no new commits. The commits that it already coordinates must finish
+     * first: if a client asks a removed range for the outcome of a transaction, the client treats the transaction as
+     * aborted.
      */
     private CompletableFuture<Void> removeIfDone() {
         return caller.read(

@@ -17,10 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides in log order whether a transaction may commit, and applies its writes. The transaction has first run on one
- * member and was rolled back (its trial run). The command holds the rows that the trial run changed. Every member
- * reaches the same decision, because all inputs are replicated: the command, the rows, the schema, and the slot of each
- * table's last change.
+ * Decides in log order whether a transaction may commit, and applies its writes. The command holds the rows that the
+ * transaction's trial run changed. Every member reaches the same decision, because all inputs are replicated: the
+ * command, the rows, the schema, and the slot of each table's last change.
  */
 final class Certification {
     private static final Logger LOG = LoggerFactory.getLogger(Certification.class);

@@ -8,10 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
-/**
- * Collects the rows that change during a transaction's trial run, which is the run on one member before the changes are
- * proposed. Triggers on every table report the rows.
- */
+/** Collects the rows that change during a transaction's trial run. Triggers on every table report the rows. */
 final class ChangeCapture extends Function {
     static final String NAME = Schema.RESERVED + "report";
     static final int CELLS_AT_A_TIME = 96; // SQLite functions accept 100 arguments, and three carry metadata.

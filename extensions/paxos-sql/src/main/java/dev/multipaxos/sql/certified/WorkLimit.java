@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
 
 /**
- * Bounds the work of a transaction's trial run (its run on one member before it is proposed), because that member
- * executes no commands meanwhile. The main limits count SQLite's instructions rather than time, so that a busy machine
- * accepts the same transactions as an idle one. One instruction can process megabytes, so there are also generous
- * limits on time and disk space. These limits do not apply when a member executes a command from the log.
+ * Bounds the work of a transaction's trial run, because that member executes no commands meanwhile. The main limits
+ * count SQLite's instructions rather than time, so that a busy machine accepts the same transactions as an idle one.
+ * One instruction can process megabytes, so there are also generous limits on time and disk space. These limits do not
+ * apply when a member executes a command from the log.
  */
 final class WorkLimit extends ProgressHandler {
     private static final int INSTRUCTIONS = 200; // SQLite VM instructions between two calls of progress()

@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the effects (row and schema changes) of a batch that was sent in several commands. The first bytes were sent
- * ahead in chunks, which are read one at a time. The remaining bytes are in the batch itself.
+ * Reads the effects of a batch that was sent in several commands. The first bytes were sent ahead in chunks, which are
+ * read one at a time. The remaining bytes are in the batch itself.
  */
 public final class ChunkInput extends InputStream {
 

@@ -31,16 +31,15 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.ProgressHandler;
 
 /**
- * Applies the batches of the log to a member's database, inside the transaction of a slot. A batch holds the effects
- * (row and schema changes) of transactions that the leader has executed. No trigger, foreign key action, default
- * or CHECK constraint runs, because the effects already contain their results. One thread at a time uses an instance.
+ * Applies the batches of the log to a member's database, inside the transaction of a slot. A batch holds the effects of
+ * transactions that the leader has executed. No trigger, foreign key action, default or CHECK constraint runs, because
+ * the effects already contain their results. One thread at a time uses an instance.
  */
 public final class EffectApplier {
     private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
 
     /**
-     * How long a receipt (the response stored for retries) is kept, measured by the timestamps in the log. This is far
-     * longer than any caller retries.
+     * How long a receipt is kept, measured by the timestamps in the log. This is far longer than any caller retries.
      */
     private static final long RECEIPT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
@@ -89,7 +88,7 @@ public final class EffectApplier {
         return changed;
     }
 
-    /** Stores a chunk, which is a part of a large batch, in a database. */
+    /** Stores a chunk in a database. */
     public static void storeChunk(StatementCache database, long id, int index, ByteString effects) throws SQLException {
         database.run(
                 "REPLACE INTO paxos_chunk VALUES(?,?,?)",

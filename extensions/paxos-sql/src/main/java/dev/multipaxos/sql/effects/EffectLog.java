@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The encoded effects (row and schema changes) of one batch of transactions. A large batch overflows into a temporary
- * file. One thread at a time uses an instance.
+ * The encoded effects of one batch of transactions. A large batch overflows into a temporary file. One thread at a time
+ * uses an instance.
  */
 public final class EffectLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EffectLog.class);

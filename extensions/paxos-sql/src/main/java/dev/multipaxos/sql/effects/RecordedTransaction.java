@@ -23,9 +23,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one transaction on the leader, in a savepoint of the {@link Workspace}. Its effects (row and schema changes)
- * are appended to the batch that will be proposed. If a method throws a {@link SqlFailure} that is marked as rolled
- * back, the caller must call {@link #abort}.
+ * Executes one transaction on the leader, in a savepoint of the {@link Workspace}. Its effects are appended to the
+ * batch that will be proposed. If a method throws a {@link SqlFailure} that is marked as rolled back, the caller must
+ * call {@link #abort}.
  */
 public final class RecordedTransaction {
     private static final int CACHED_BYTES_MAX = 16 << 10;

@@ -14,9 +14,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Derives the effects of a schema statement by comparing the schemas before and after it. Effects are the changes that
- * the leader replicates and the members apply. No effect reads the clock or tests a CHECK constraint, so the change has
- * the same outcome on every member.
+ * Derives the effects of a schema statement by comparing the schemas before and after it. No effect reads the clock or
+ * tests a CHECK constraint, so the change has the same outcome on every member.
  */
 final class SchemaChange {
     private SchemaChange() {}

@@ -148,8 +148,8 @@ public final class Workspace implements AutoCloseable {
     }
 
     /**
-     * {@return the receipt (the response stored for retries) of a caller's latest transaction; null if there is none,
-     * or if it is older than the given transaction}
+     * {@return the receipt of a caller's latest transaction; null if there is none, or if it is older than the given
+     * transaction}
      */
     public @Nullable Receipt receipt(long caller, long transaction) throws SQLException {
         Row row = statements

@@ -29,10 +29,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A JDBC connection. It wraps a session (the settings and the current transaction) and owns no socket, so it survives a
- * failover. Thread-safe.
- */
+/** A JDBC connection. It wraps a session and owns no socket, so it survives a failover. Thread-safe. */
 public final class JdbcConnection extends JdbcWrapper implements Connection {
     public static final int MAJOR_VERSION = 0;
     public static final int MINOR_VERSION = 1;

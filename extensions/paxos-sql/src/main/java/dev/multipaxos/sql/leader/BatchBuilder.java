@@ -32,10 +32,10 @@ import org.slf4j.LoggerFactory;
  * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
  * replicated as a unit. Guarded by the mutex of the {@link Sequencer}.
  *
- * <p>A <i>step</i> is one request of a transaction ({@link Step}). The response {@code LOST} tells the caller that the
- * leader no longer has the transaction, so the caller may replay it. A batch is <i>shared</i> if the lock holder has
- * joined it behind finished transactions, which are waiting to commit. To avoid delaying those transactions, the lock
- * holder may be <i>suspended</i>: it is rolled back, and replayed in the next batch ({@link StepRunner}).
+ * <p>The response {@code LOST} tells the caller that the leader no longer has the transaction, so the caller may replay
+ * it. A batch is <i>shared</i> if the lock holder has joined it behind finished transactions, which are waiting to
+ * commit. To avoid delaying those transactions, the lock holder may be <i>suspended</i>: it is rolled back, and
+ * replayed in the next batch ({@link StepRunner}).
  */
 final class BatchBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
@@ -70,7 +70,7 @@ final class BatchBuilder {
      * @param preempted whether the running transaction must stop, for example because the apply thread needs the
      *     database
      * @param whileBusy runs regularly while SQLite works for the holder of the lock
-     * @param isLastBatch checks with a linearizable read that a batch is still the latest chosen (committed) one
+     * @param isLastBatch checks with a linearizable read that a batch is still the latest chosen one
      * @param complete receives each closed batch that has a finished transaction, to propose it
      */
     BatchBuilder(
@@ -464,7 +464,7 @@ final class BatchBuilder {
             }
         }
         if (current.transaction().first.hasMigration()) {
-            // Drop a migration's results: they would enlarge the receipt (the response stored for retries).
+            // Drop a migration's results: they would enlarge the receipt.
             response.clearResults();
         }
         if (!commits) {

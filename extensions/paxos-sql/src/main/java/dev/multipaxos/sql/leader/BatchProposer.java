@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes a batch of executed transactions, and responds to those transactions once the outcome is known. The proposal
- * holds the batch's effects (its row and schema changes), which are split over several commands if necessary.
+ * holds the batch's effects, which are split over several commands if necessary.
  *
  * <p>Reads wait while a member's apply thread executes a command. The effects of a large or slow batch are therefore
  * all sent in chunks, which the members apply in the background. The last command only commits them, and is proposed
@@ -189,7 +189,7 @@ final class BatchProposer {
 
     /**
      * Sends a batch to the client instead of proposing it. The batch holds only that client's transaction. This serves
-     * clients that use command format 1 (the older protocol), because such a client proposes the batch itself.
+     * clients that use command format 1, because such a client proposes the batch itself.
      *
      * @return whether the client has received a batch to propose
      */

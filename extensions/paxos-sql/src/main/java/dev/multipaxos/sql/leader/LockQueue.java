@@ -22,7 +22,7 @@ final class LockQueue {
     private static final int REMEMBERED = 1_024;
     private static final long UPGRADE_WAIT_MILLIS = 5_000;
 
-    /** The response for a transaction that was rolled back between two of its steps (requests). */
+    /** The response for a transaction that was rolled back between two of its steps. */
     private record Ended(long transaction, Response response) {}
 
     private final Timeouts timeouts;

@@ -58,7 +58,7 @@ final class OpenBatch {
 
     /**
      * {@return whether a transaction can run after those in this batch} A caller can have only one transaction in a
-     * batch, because that transaction's receipt (the response stored for retries) is not in the database yet.
+     * batch, because that transaction's receipt is not in the database yet.
      */
     boolean accepts(Transaction next) {
         Step step = next.pending;
@@ -82,7 +82,7 @@ final class OpenBatch {
     }
 
     /**
-     * Finishes recording a transaction's effects (its row and schema changes).
+     * Finishes recording a transaction's effects.
      *
      * @throws SqlFailure if it cannot commit
      */
@@ -103,8 +103,8 @@ final class OpenBatch {
 
     /**
      * Records a finished transaction, whose response is held until the batch is chosen. If the step asks to commit, or
-     * asks for the outcome of an earlier commit, this also appends a receipt (the response stored for retries). A
-     * client that uses command format 1 (the older protocol) gets no receipt.
+     * asks for the outcome of an earlier commit, this also appends a receipt. A client that uses command format 1 gets
+     * no receipt.
      */
     void add(Transaction transaction, Step step, Response response) {
         Write write = step.write;

@@ -22,7 +22,7 @@ final class ReaderTimeouts {
     private final Map<Long, Long> nanosByQuery = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * {@return the patience of a transaction that has only read}
+     * {@return the timeout of a transaction that has only read}
      *
      * @param blocksOwnThread whether the holder of the lock and a waiting transaction were last used by one thread. The
      *     wait is then futile, unless the application passes transactions between threads
@@ -43,7 +43,7 @@ final class ReaderTimeouts {
         put(transaction, UNLIMITED);
     }
 
-    /** Records that a transaction has waited, or made others wait, without writing. This reduces a limited patience. */
+    /** Records that a transaction has waited, or made others wait, without writing. This reduces a limited timeout. */
     void onNeedlessWait(Transaction reader, long waitedNanos) {
         long nanos = ofOpeningQuery(reader);
         if (nanos != UNLIMITED && waitedNanos > MIN_NANOS) {

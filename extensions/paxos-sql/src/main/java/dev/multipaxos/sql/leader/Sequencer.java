@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>Transactions are executed under one mutex, either by the thread {@code paxos-sql-leader} or by a local caller that
  * would otherwise wait for that thread. SQLite has one writer, so the apply thread, which applies the replicated log,
  * takes over the database for each slot that writes. If the sequencer is building a batch at that moment, that batch is
- * discarded. This happens only if another member's batch was chosen (committed).
+ * discarded. This happens only if another member's batch was chosen.
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
@@ -38,8 +38,8 @@ public final class Sequencer implements AutoCloseable {
     private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
-     * A client that uses command format 1 (the older protocol) proposes its batch itself. Other transactions wait at
-     * most this long for that batch.
+     * A client that uses command format 1 proposes its batch itself. Other transactions wait at most this long for that
+     * batch.
      */
     private static final long CLIENT_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -112,7 +112,7 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * Queues a step (one request of a transaction) for execution.
+     * Queues a step for execution.
      *
      * @param mayWork whether the calling thread may execute the step itself, which avoids two thread switches
      */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves transactions that have only read from the write lock and its queue to snapshots, when their {@linkplain
- * ReaderTimeouts patience} has run out, and serves them there. Guarded by the mutex of the {@link Sequencer}.
+ * ReaderTimeouts timeout} has expired, and serves them there. Guarded by the mutex of the {@link Sequencer}.
  *
  * <p>The caller does not notice the move. A transaction that keeps reading is serialized at its snapshot, which was the
  * latest state at a moment of the transaction, so its commit needs no check. Any statement other than a query gets the

@@ -34,8 +34,8 @@ public final class Step {
     /**
      * Creates a step.
      *
-     * @param proposedByCaller whether the caller is a client that uses command format 1 (the older protocol). Such a
-     *     client proposes the transaction's batch itself
+     * @param proposedByCaller whether the caller is a client that uses command format 1. Such a client proposes the
+     *     transaction's batch itself
      */
     public Step(Write write, boolean proposedByCaller) {
         this.write = write;

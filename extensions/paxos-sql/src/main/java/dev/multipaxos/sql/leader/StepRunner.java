@@ -20,14 +20,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the steps (requests) of the transaction that holds the write lock, within its time and size limits.
+ * Runs the steps of the transaction that holds the write lock, within its time and size limits.
  *
  * <p>Transactions are replicated in batches. A transaction <i>shares</i> its batch if the batch already has
  * transactions that have asked to commit. The lock holder must not keep those transactions waiting, so it can be
  * suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended if its caller would
- * otherwise get one of two kinds of response. One is an error that depends on writes that are not chosen (committed)
- * yet. The other is the result of a statement that a replay might not reproduce. The steps that a transaction has
- * completed in a shared batch can therefore always be replayed.
+ * otherwise get one of two kinds of response. One is an error that depends on writes that are not chosen yet. The other
+ * is the result of a statement that a replay might not reproduce. The steps that a transaction has completed in a
+ * shared batch can therefore always be replayed.
  */
 final class StepRunner {
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class Transaction {
     final Write first;
 
-    /** The completed steps (requests), kept while the transaction may have to be run again in the next batch. */
+    /** The completed steps, kept while the transaction may have to be run again in the next batch. */
     final History history = new History();
 
     final DrawnValues drawn = new DrawnValues();

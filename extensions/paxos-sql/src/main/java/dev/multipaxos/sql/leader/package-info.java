@@ -1,7 +1,4 @@
-/**
- * Executes transactions on the leader, one at a time, and proposes their effects (the resulting row and schema changes)
- * in batches.
- */
+/** Executes transactions on the leader, one at a time, and proposes their effects in batches. */
 @NullMarked
 package dev.multipaxos.sql.leader;
 

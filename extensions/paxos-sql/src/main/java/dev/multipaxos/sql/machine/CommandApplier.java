@@ -11,8 +11,8 @@ import dev.multipaxos.sql.store.CrashPoints;
 import java.sql.SQLException;
 
 /**
- * Applies commands inside the SQLite transaction of their slot. It handles both command format 1 (the older protocol)
- * and format 2. Owned by the apply thread.
+ * Applies commands inside the SQLite transaction of their slot. It handles both command format 1 and format 2. Owned by
+ * the apply thread.
  */
 record CommandApplier(SlotStore store, CrashPoints crashPoints) {
 

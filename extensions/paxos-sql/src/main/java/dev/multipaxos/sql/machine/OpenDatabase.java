@@ -15,8 +15,8 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection that writes one database file. The database uses either command format 1 (the older protocol) or,
- * after an upgrade, format 2. Exactly one of {@code certified} (format 1) and {@code applier} (format 2) is set.
+ * The connection that writes one database file. The database uses either command format 1 or, after an upgrade, format
+ * 2. Exactly one of {@code certified} (format 1) and {@code applier} (format 2) is set.
  */
 record OpenDatabase(
         Path file,

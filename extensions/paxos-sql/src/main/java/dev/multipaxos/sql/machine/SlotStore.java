@@ -31,17 +31,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the results of slots (positions in the replicated log) in the open database. A SQLite transaction holds one or
- * more complete slots. The same transaction stores the last slot's number and the library's entries (the key-value
- * state that the node keeps for itself). A crash therefore rolls back only complete slots, which are then executed
- * again.
+ * Stores the results of slots in the open database. A SQLite transaction holds one or more complete slots. The same
+ * transaction stores the last slot's number and the library's entries. A crash therefore rolls back only complete
+ * slots, which are then executed again.
  *
  * <p>SQLite has one writer, so for each SQLite transaction this class takes the database from the {@link Sequencer},
  * which executes the application's transactions on the leader. If the sequencer is busy and a slot changes no rows,
- * that slot is stored together with a later one. Until then it is not durable and stays in the journal (the node's
- * write-ahead log). The same holds for all slots while chunks are staged ({@link Staging}), because those chunks would
- * not survive a crash. A follower also lets small slots share a transaction ({@link CommitDelay}). Owned by the apply
- * thread.
+ * that slot is stored together with a later one. Until then it is not durable and stays in the journal. The same holds
+ * for all slots while chunks are staged ({@link Staging}), because those chunks would not survive a crash. A follower
+ * also lets small slots share a transaction ({@link CommitDelay}). Owned by the apply thread.
  */
 final class SlotStore implements Compactor.Store, AutoCloseable {
     /** The state of the apply thread's SQLite transaction. */

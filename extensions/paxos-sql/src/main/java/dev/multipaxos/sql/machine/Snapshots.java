@@ -32,8 +32,8 @@ import org.sqlite.core.DB;
 
 /**
  * Writes snapshots, and creates database files from them. A database of command format 2 is written as a {@link
- * CompactCopy}, which has neither free space nor remains of deleted values. A database of format 1 (the older protocol)
- * is written as a {@link Dump}, which members of earlier versions can read.
+ * CompactCopy}, which has neither free space nor remains of deleted values. A database of format 1 is written as a
+ * {@link Dump}, which members of earlier versions can read.
  */
 final class Snapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);

@@ -331,8 +331,8 @@ public final class SqlStateMachine
     }
 
     /**
-     * Runs a transaction to capture its changes, and then rolls it back. Only command format 1 (the older protocol)
-     * uses such speculative runs.
+     * Runs a transaction to capture its changes, and then rolls it back. Only command format 1 uses such speculative
+     * runs.
      *
      * @return the outcome; null if the database has been upgraded, or is new and about to be upgraded
      */

@@ -104,7 +104,7 @@ final class CallServer implements AutoCloseable {
         responder.respond(Reply.newBuilder().setCall(response.setServer(id)).build());
     }
 
-    /** Wakes the sweeper when a connection closes. */
+    /** Wakes the timeout thread when a connection closes. */
     private void watch(CompletableFuture<Void> disconnected) {
         if (watchedConnections.add(disconnected)) {
             CompletableFuture<?> unused = disconnected.thenRun(() -> {

@@ -122,10 +122,10 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     }
 
     /**
-     * Serves a client that still uses command format 1 (the older protocol) after the cluster has upgraded to format 2.
-     * Such a client's requests have no ids, so they cannot be deduplicated. However, if a response contains a command,
-     * the client proposes that command exactly once. This method therefore does not propose the transaction's batch,
-     * but returns it for the client to propose. Apply thread only.
+     * Serves a client that still uses command format 1 after the cluster has upgraded to format 2. Such a client's
+     * requests have no ids, so they cannot be deduplicated. However, if a response contains a command, the client
+     * proposes that command exactly once. This method therefore does not propose the transaction's batch, but returns
+     * it for the client to propose. Apply thread only.
      */
     public void serve(Rehearse request, RequestService.Responder<Reply> responder) {
         if (request.getReadOnly()) {

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the reads of one caller on read-only SQLite connections, and holds that caller's cursors and snapshot (an
- * unchanging view of the database). The reads run on the calling thread.
+ * Executes the reads of one caller on read-only SQLite connections, and holds that caller's cursors and snapshot. The
+ * reads run on the calling thread.
  */
 final class ReadServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadServer.class);

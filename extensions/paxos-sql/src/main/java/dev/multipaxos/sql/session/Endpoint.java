@@ -12,7 +12,7 @@ public interface Endpoint {
     /** The requests of one caller. One thread at a time uses a channel, except for {@link #cancel}. */
     interface Channel {
         /**
-         * Sends a step (one request) of a transaction to the leader, and waits for the response.
+         * Sends a step of a transaction to the leader, and waits for the response.
          *
          * @param guard the same guard for each attempt of the step
          * @throws PaxosException if no response arrives. The exception reports whether the step may have reached the

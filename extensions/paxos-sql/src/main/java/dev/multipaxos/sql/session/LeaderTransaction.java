@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client side of a transaction that runs on the leader. Each request of the transaction is a <i>step</i>. If the
- * leader loses the transaction, for example in a failover, this class replays it from its {@link History}. The
- * transaction's number stays the same, so it commits at most once.
+ * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
+ * failover, this class replays it from its {@link History}. The transaction's number stays the same, so it commits at
+ * most once.
  */
 final class LeaderTransaction {
     private final Sessions.Caller caller;
@@ -152,8 +152,8 @@ final class LeaderTransaction {
             }
             if (response.getStatus() == Response.Status.OK) {
                 if (uncertain && response.getBatch() == 0) {
-                    // Only a receipt (the response stored for retries) shows whether an earlier attempt has committed.
-                    // This response has no batch number and thus no receipt, so the outcome is unknown.
+                    // Only a receipt shows whether an earlier attempt has committed. This response has no batch number
+                    // and thus no receipt, so the outcome is unknown.
                     throw noResponse(
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));

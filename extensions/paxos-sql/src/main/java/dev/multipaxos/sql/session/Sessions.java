@@ -6,8 +6,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
  * Opens sessions on an endpoint. Thread-safe. Each session identifies itself with a caller id, and the database keeps a
- * receipt (the response stored for retries) for each id. The id of a closed session is reused, so that receipts do not
- * accumulate.
+ * receipt for each id. The id of a closed session is reused, so that receipts do not accumulate.
  */
 public final class Sessions {
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The client side of a session's reads, which run on snapshots (unchanging views of the database) and take no lock. */
+/** The client side of a session's reads, which run on snapshots and take no lock. */
 final class SnapshotReads {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReads.class);
 

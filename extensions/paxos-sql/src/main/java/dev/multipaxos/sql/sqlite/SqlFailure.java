@@ -42,8 +42,7 @@ public final class SqlFailure extends RuntimeException {
     }
 
     /**
-     * {@return the failure of a request that needs command format 2 (the current protocol), before the cluster has
-     * switched to that format}
+     * {@return the failure of a request that needs command format 2, before the cluster has switched to that format}
      */
     public static SqlFailure notUpgraded() {
         return refused(

@@ -14,7 +14,7 @@ public final class SqlLimits {
 
     /**
      * The most bytes of rows that a transaction returns together with its commit, because those rows are replicated in
-     * the receipt (the response stored for retries).
+     * the receipt.
      */
     public static final int RECEIPT_BYTES = 1 << 20;
 

@@ -56,7 +56,6 @@ public interface StoragePlace {
     /**
      * Corrupts part of the content of a group's snapshots without notifying the open storage.
      *
-     * @param group the group
      * @throws Exception if the fault cannot be injected
      */
     default void damageSnapshot(int group) throws Exception {

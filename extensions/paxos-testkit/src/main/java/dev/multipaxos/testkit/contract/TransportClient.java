@@ -11,7 +11,6 @@ public interface TransportClient extends AutoCloseable {
     /**
      * Sends and flushes a frame.
      *
-     * @param frame the frame
      * @throws IOException if the frame cannot be sent, for example because the connection is closed
      */
     void send(Bytes frame) throws IOException;

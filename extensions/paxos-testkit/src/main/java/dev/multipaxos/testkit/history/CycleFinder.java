@@ -75,8 +75,7 @@ final class CycleFinder {
     /**
      * Searches from one start node after another until the step limit, and returns the shortest cycle found. Normally
      * any edge of the wanted kind inside a strongly connected component yields a cycle. The search can fail only if it
-     * looks for a cycle with exactly one anti-dependency (an edge from a reader to a write that the reader did not
-     * see).
+     * looks for a cycle with exactly one anti-dependency.
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
@@ -101,8 +100,8 @@ final class CycleFinder {
     }
 
     /**
-     * Searches breadth first. A junction (a node that is not a transaction) does not add to the length of a path, so
-     * junctions go to the front of the queue.
+     * Searches breadth first. A junction does not add to the length of a path, so junctions go to the front of the
+     * queue.
      */
     private List<DependencyEdge> from(int start, int shorterThan) {
         Deque<Integer> queue = new ArrayDeque<>();

@@ -63,9 +63,9 @@ final class Dependencies {
 
     /**
      * Adds the time edges, which order transaction A before transaction B if A ended before B began. The end of each
-     * transaction is represented by a junction, which is an auxiliary node of the graph. The junction has an edge to
-     * the junction of the transaction that ends next. It also has an edge to each transaction that begins between those
-     * two ends. The graph therefore needs three time edges per transaction.
+     * transaction is represented by a junction. The junction has an edge to the junction of the transaction that ends
+     * next. It also has an edge to each transaction that begins between those two ends. The graph therefore needs three
+     * time edges per transaction.
      */
     private static void addTimeEdges(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();

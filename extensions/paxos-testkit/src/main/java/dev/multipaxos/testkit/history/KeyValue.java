@@ -27,7 +27,6 @@ public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue
     /**
      * Reads the value of a key.
      *
-     * @param key the key
      * @param <K> the key type
      * @param <V> the value type
      */
@@ -36,7 +35,6 @@ public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue
     /**
      * Sets the value of a key.
      *
-     * @param key the key
      * @param value the new value
      * @param <K> the key type
      * @param <V> the value type
@@ -46,7 +44,6 @@ public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue
     /**
      * Removes the value of a key.
      *
-     * @param key the key
      * @param <K> the key type
      * @param <V> the value type
      */
@@ -56,7 +53,6 @@ public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue
      * Sets the value of a key if the key currently has the expected value. The command returns the previous value,
      * which shows whether the new value was set.
      *
-     * @param key the key
      * @param expected the expected value, or empty if the key is expected to have no value
      * @param value the new value
      * @param <K> the key type

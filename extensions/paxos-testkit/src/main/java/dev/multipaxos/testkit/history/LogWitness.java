@@ -52,7 +52,6 @@ public final class LogWitness {
      * Records that a command was executed at an unknown time.
      *
      * @param id the operation id
-     * @param slot the slot
      * @param index the index of the command in the slot, from 0
      */
     public void executed(long id, long slot, int index) {
@@ -64,7 +63,6 @@ public final class LogWitness {
      * invocation and before the response.
      *
      * @param id the operation id
-     * @param slot the slot
      * @param index the index of the command in the slot, from 0
      * @param at the execution time, in the unit of the history ({@link Recorder#time})
      */

@@ -48,7 +48,6 @@ public final class Recorder<C, R extends @Nullable Object> {
     /**
      * Records that a client is about to make a call.
      *
-     * @param client the client
      * @param command the requested command
      * @return the id of the operation: 0, 1, 2 …
      */
@@ -116,7 +115,6 @@ public final class Recorder<C, R extends @Nullable Object> {
      * whether the exception reports that the command may have been executed. For any other failure, and for an
      * exception thrown by {@code call}, the outcome is unknown.
      *
-     * @param client the client
      * @param command the requested command
      * @param call makes the call, for instance {@code () -> node.propose(command)}
      * @return the call's future, which completes after the outcome has been recorded

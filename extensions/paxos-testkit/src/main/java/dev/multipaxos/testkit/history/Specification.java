@@ -35,7 +35,6 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
      * Executes a command.
      *
      * @param state the state before the command
-     * @param command the command
      * @return the state after the command, and the command's result
      */
     Step<S, R> step(S state, C command);
@@ -46,7 +45,6 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
      * linearizable if and only if the history of each partition is linearizable (Herlihy and Wing, 1990, §3.3:
      * locality). Checking partitions separately is faster by orders of magnitude (Horn and Kroening, 2015).
      *
-     * @param command the command
      * @return a key, compared by value
      */
     default Object partition(C command) {

@@ -43,7 +43,6 @@ public final class ClusterSimulation {
      *
      * @param fewest the minimum number of nodes, at least 1
      * @param most the maximum number of nodes, at most 9
-     * @return this
      * @throws IllegalArgumentException if the range is invalid
      */
     public ClusterSimulation nodes(int fewest, int most) {
@@ -56,7 +55,6 @@ public final class ClusterSimulation {
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000
-     * @return this
      * @throws IllegalArgumentException if the range is invalid
      */
     public ClusterSimulation groups(int fewest, int most) {
@@ -74,7 +72,6 @@ public final class ClusterSimulation {
      *
      * @param faults the only faults that a run may use. If none are given, faults occur only in the checks at the end
      *     of the run.
-     * @return this
      */
     public ClusterSimulation faults(Fault... faults) {
         return reset(config.sizeMin(), config.sizeMax(), Set.of(faults));
@@ -84,7 +81,6 @@ public final class ClusterSimulation {
      * Excludes faults.
      *
      * @param faults the faults to remove from those available
-     * @return this
      */
     public ClusterSimulation without(Fault... faults) {
         Set<Fault> left = EnumSet.noneOf(Fault.class);
@@ -98,7 +94,6 @@ public final class ClusterSimulation {
      * ({@link SimulationConfig#parse}).
      *
      * @param config the options from which each run's settings are drawn
-     * @return this
      */
     public ClusterSimulation config(SimulationConfig config) {
         this.config = config;

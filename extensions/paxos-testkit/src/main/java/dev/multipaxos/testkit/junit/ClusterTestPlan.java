@@ -11,8 +11,8 @@ import java.util.stream.LongStream;
  * The seeds and settings of a test. Each value comes from the annotation, unless a property overrides that value.
  *
  * @param events the number of events per seed
- * @param eventsFromProperty whether the number of events came from a property. If so, a replay must also set the number of
- *     events.
+ * @param eventsFromProperty whether the number of events came from a property. If so, a replay must also set the number
+ *     of events.
  * @param replays whether the seeds are being replayed with detailed output
  * @param failuresMax the number of failures after which the remaining seeds are skipped
  */

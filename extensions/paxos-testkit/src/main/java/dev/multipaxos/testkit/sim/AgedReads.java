@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Issues reads that may be stale, and checks that each is fresh enough. A read either allows a maximum age, or has a
- * bookmark, which is a slot that the read must see. To check a read, this class keeps a timeline of the highest slot
- * that any node has executed. These reads return only the number of the slot after which they ran, so query results are
- * not checked here.
+ * bookmark. To check a read, this class keeps a timeline of the highest slot that any node has executed. These reads
+ * return only the number of the slot after which they ran, so query results are not checked here.
  */
 final class AgedReads {
 

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 
 /**
  * Injects faults at random intervals, and repairs them after a while. Only the faults that were selected for the run
- * are injected. One injection is called a <i>strike</i>.
+ * are injected.
  *
  * @param <P> the kind of process
  */
@@ -73,7 +73,7 @@ abstract class Chaos<P extends SimulatedProcess> {
         return random;
     }
 
-    /** {@return the number of strikes (fault injections) so far, including skipped strikes} */
+    /** {@return the number of strikes so far, including skipped strikes} */
     int strikes() {
         return strikes;
     }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the workload's state machine and checks it against the contract of {@link StateMachine}. A wrapper is used for
- * one run of a node, from a start to the next stop or crash. The wrapper periodically runs a <i>snapshot test</i>: it
- * takes a snapshot, restores a copy of the state machine from it, and later replaces the state machine with that copy.
- * This exposes any state that the snapshot omits.
+ * one incarnation of a node. The wrapper periodically runs a <i>snapshot test</i>: it takes a snapshot, restores a copy
+ * of the state machine from it, and later replaces the state machine with that copy. This exposes any state that the
+ * snapshot omits.
  */
 final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 

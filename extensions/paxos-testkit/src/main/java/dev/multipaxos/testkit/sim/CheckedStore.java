@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a workload's durable state machine against the contract of {@link DurableStateMachine}. An instance is used
- * for one run of a node, from a start to the next stop or crash.
+ * for one incarnation of a node.
  */
 final class CheckedStore {
 

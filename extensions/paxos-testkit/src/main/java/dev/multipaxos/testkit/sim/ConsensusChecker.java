@@ -43,9 +43,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * The last ballot that a node used. {@code incarnation} is the number of the run in which the node used the ballot. A run
-     * lasts from a start to the next stop or crash. {@code fromSlot} is the first slot that the ballot's {@code
-     * Prepare} covered.
+     * The last ballot that a node used. {@code incarnation} is the incarnation in which the node used the ballot.
+     * {@code fromSlot} is the first slot that the ballot's {@code Prepare} covered.
      */
     private record Used(Ballot ballot, int incarnation, long fromSlot) {}
 
@@ -337,8 +336,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * Checks a leader's watermark, the slot up to which the leader announces that all slots are chosen. If the leader
-     * proposed a value in one of those slots at its current ballot, that value must be the chosen value.
+     * Checks a leader's watermark. If the leader proposed a value in a slot up to the watermark at its current ballot,
+     * that value must be the chosen value.
      */
     private void checkWatermark(int node, Ballot ballot, long upTo) {
         Watermark last = watermarks.get(node);

@@ -51,7 +51,6 @@ public final class Coverage {
     /**
      * Returns the count of a fault.
      *
-     * @param fault the fault
      * @return the number of times it was injected
      */
     public long count(Fault fault) {
@@ -61,7 +60,6 @@ public final class Coverage {
     /**
      * Returns the count of a situation.
      *
-     * @param situation the situation
      * @return the number of times it was reached
      */
     public long count(Situation situation) {

@@ -41,7 +41,7 @@ final class DurableFacts {
     // Before this index, the records that belong to no slot are obsolete, because newer copies have been appended.
     private int restated;
     private final Map<Integer, PeerStorageRecord> pinned =
-            // For each peer: the journal's record of that peer's highest boot count (number of starts).
+            // For each peer: the journal's record of that peer's highest boot count.
             new TreeMap<>();
     // by slot: whether the journal has held a value for the slot since the node last started
     private final BitSet valued = new BitSet();

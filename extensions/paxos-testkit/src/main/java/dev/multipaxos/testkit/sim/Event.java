@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param time the time in microseconds
  * @param sequence the tie-breaker for events at the same time
  * @param node the affected node, or null for a global event
- * @param incarnation the number of the node's run (from a start to the next stop or crash) during which the event is valid, or
- *     0 if the event is valid during any run
+ * @param incarnation the node's incarnation during which the event is valid, or 0 if the event is valid during any
+ *     incarnation
  * @param detail a number that is included in the trace
  */
 record Event(

@@ -4,10 +4,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.host.HostedGroup;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The part of a simulated group's state machine that reports each command and event to the group's history. The history
- * is the sequence of commands and events that all members must execute.
- */
+/** The part of a simulated group's state machine that reports each command and event to the group's history. */
 abstract class GroupMachine {
 
     /** The exception that {@code apply} throws when {@code throwsNext} is set. */

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Injects faults into hosts, and makes random changes to the catalog (the list of groups and their replicas). At most
- * one host loses data. In a run with data loss, all groups have at least three members, so every group must be able to
- * recover.
+ * Injects faults into hosts, and makes random changes to the catalog. At most one host loses data. In a run with data
+ * loss, all groups have at least three members, so every group must be able to recover.
  *
  * @param <H> the kind of host
  */

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the records and frames of simulated hosts to the {@link GroupChecker} of their group, and checks the rules
- * that concern several groups. The catalog, which is the group that lists all other groups, is checked like any other
- * group.
+ * that concern several groups. The catalog is checked like any other group.
  */
 final class HostInvariantChecker {
 
@@ -148,8 +147,8 @@ final class HostInvariantChecker {
     }
 
     /**
-     * {@return a unique key for a placement (a group's replica on one host)} The key includes the host, because the
-     * initial placements of a group all have the same number.
+     * {@return a unique key for a placement} The key includes the host, because the initial placements of a group all
+     * have the same number.
      */
     static long key(int host, int number) {
         return (long) host << 32 | number;

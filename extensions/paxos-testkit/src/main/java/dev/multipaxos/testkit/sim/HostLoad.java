@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Makes random calls on simulated hosts, and creates the groups that are missing. In each second a different subset of
- * the groups receives calls, so that the other groups can become quiescent (idle, without ticks or messages). With many
- * groups, the calls also come in bursts that make all those groups busy at once.
+ * the groups receives calls, so that the other groups can become quiescent. With many groups, the calls also come in
+ * bursts that make all those groups busy at once.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The results are checked when they arrive.
 final class HostLoad {

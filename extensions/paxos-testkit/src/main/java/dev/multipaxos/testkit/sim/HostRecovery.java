@@ -29,8 +29,7 @@ final class HostRecovery {
     private static final long TIMER_MILLIS = 10_000;
 
     /**
-     * If a group's timer fires this many times while no calls are made, the group is not expected to become quiescent
-     * (idle, without ticks or messages).
+     * If a group's timer fires this many times while no calls are made, the group is not expected to become quiescent.
      */
     private static final int PERIODIC_TIMERS = 3;
 
@@ -167,10 +166,7 @@ final class HostRecovery {
                 group -> waiting.contains(group.id()));
     }
 
-    /**
-     * Replaces any host that has lost its disk, and waits until all changes in the catalog (the list of groups and
-     * their replicas) are complete.
-     */
+    /** Replaces any host that has lost its disk, and waits until all changes in the catalog are complete. */
     void settle() {
         for (SimulatedHost host : List.copyOf(world.all())) {
             if (host.isGone() && host.disk.isDamaged()) {

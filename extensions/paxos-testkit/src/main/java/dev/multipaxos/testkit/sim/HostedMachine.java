@@ -14,10 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the {@link CheckedMachine} of one replica on a host, and reports each execution to the group's history, which
- * is the sequence that all members must execute. A host does not tell a state machine when a slot ends. A slot
- * therefore counts as ended when the next one begins, when the state is inspected, or when the current simulation event
- * is over.
+ * Wraps the {@link CheckedMachine} of one replica on a host, and reports each execution to the group's history. A host
+ * does not tell a state machine when a slot ends. A slot therefore counts as ended when the next one begins, when the
+ * state is inspected, or when the current simulation event is over.
  */
 final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
 

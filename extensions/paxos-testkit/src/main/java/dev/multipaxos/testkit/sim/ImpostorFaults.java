@@ -23,13 +23,13 @@ import java.util.function.Consumer;
  * <p>A peer that restarts remembers only part of what it had observed about another node's disk. The simulation
  * therefore uses a copy of a disk only when the copy is old enough for the peers to detect it from their durable
  * records. Even so, a copy may be admitted in two cases. In the first, the copy has restarted so often that its boot
- * count (number of starts) no longer looks old. In the second, it meets a peer whose disk has lost those records. In
- * both cases, the simulated operator stops the copy before the copy sends any message.
+ * count no longer looks old. In the second, it meets a peer whose disk has lost those records. In both cases, the
+ * simulated operator stops the copy before the copy sends any message.
  */
 final class ImpostorFaults {
 
-    // A disk copy is used only once the peers have recorded a boot count (number of starts) that exceeds the copy's by
-    // this much. Even after starting once more, the copy then has a lower count than they expect.
+    // A disk copy is used only once the peers have recorded a boot count that exceeds the copy's by this much. Even
+    // after starting once more, the copy then has a lower count than they expect.
     private static final int BOOTS_BEHIND = 2;
     private static final int STARTS_MAX = 400;
     private static final int ATTEMPTS_MAX = 50;

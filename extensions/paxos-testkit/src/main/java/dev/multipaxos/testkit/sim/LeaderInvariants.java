@@ -29,9 +29,8 @@ final class LeaderInvariants {
 
     /**
      * Checks that while one node holds a lease, no other node leads with a higher ballot. There is one exception: an
-     * old configuration (set of members) elected the other leader, and the lease holder already knows the new
-     * configuration. That leader is harmless, because it can choose no new value until the new configuration also
-     * elects it.
+     * old configuration elected the other leader, and the lease holder already knows the new configuration. That leader
+     * is harmless, because it can choose no new value until the new configuration also elects it.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

@@ -13,10 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks rolling upgrades. A node's <i>levels</i> ({@link FeatureLevels}) are numbers that state which library
- * features, application version and size limits the node supports. The cluster's levels are raised through the log,
- * which is allowed only once all nodes support the new levels. This class checks that rule, and checks that each node
- * executes each slot at the application version that the log has recorded.
+ * Checks rolling upgrades. The cluster's levels ({@link FeatureLevels}) are raised through the log, which is allowed
+ * only once all nodes support the new levels. This class checks that rule, and checks that each node executes each slot
+ * at the application version that the log has recorded.
  */
 final class ObservedLevels {
 

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the state machine for one incarnation of a node, which lasts from a start to the next stop or crash. The
- * wrapper reports each execution to the {@link InvariantChecker}. It also keeps a hash of all results, including the
- * cached results that the session table returns for duplicate commands.
+ * Wraps the state machine for one incarnation of a node. The wrapper reports each execution to the {@link
+ * InvariantChecker}. It also keeps a hash of all results, including the cached results that the session table returns
+ * for duplicate commands.
  */
 final class ObservedMachine implements SimulatedStore.Owner {
 

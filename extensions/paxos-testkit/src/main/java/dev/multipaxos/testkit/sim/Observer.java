@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Observer {
 
-    /** A node's state at the end of its last turn. A turn is one iteration of the node's event loop. */
+    /** A node's state at the end of its last turn. */
     private static final class Seen {
         Ballot ballot = Ballot.ZERO;
         boolean leads;

@@ -6,9 +6,8 @@ import dev.multipaxos.core.Value;
 
 /**
  * Checks that the time before a new leader's election does not count toward the expiry of sessions. Sessions expire by
- * log time, which is derived from the leaders' timestamps on batches. After an outage, log time jumps forward. The jump
- * would expire the sessions, so the leader must renew them first. Each instance watches one node, from a start to the
- * next stop or crash.
+ * log time. After an outage, log time jumps forward. The jump would expire the sessions, so the leader must renew them
+ * first. Each instance watches one incarnation of a node.
  */
 final class OutageCheck {
     /**

@@ -63,7 +63,7 @@ abstract class RemoteClient {
     private long frame; // the id of the last frame sent
     private long lastResponseAt;
 
-    // Whether a command has succeeded since the cluster was healed, that is, since fault injection ended.
+    // Whether a command has succeeded since the cluster was healed.
     private boolean commandServed;
     private boolean queryServed;
 

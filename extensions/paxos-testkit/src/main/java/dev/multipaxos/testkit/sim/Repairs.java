@@ -4,10 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Handles corrupted disks when a cluster is healed, that is, when fault injection ends. The nodes with corrupted disks
- * are restarted first, so that the corruption is detected before the cluster is required to make progress. A node that
- * reports the corruption and stops has to be replaced. A node that continues must recover the lost data from its peers
- * and repair its disk.
+ * Handles corrupted disks when a cluster is healed. The nodes with corrupted disks are restarted first, so that the
+ * corruption is detected before the cluster is required to make progress. A node that reports the corruption and stops
+ * has to be replaced. A node that continues must recover the lost data from its peers and repair its disk.
  */
 final class Repairs {
     private final List<SimulatedNode> sound = new ArrayList<>();
@@ -52,7 +51,7 @@ final class Repairs {
 
     /**
      * {@return the nodes with intact disks} If a subset of these nodes forms both a phase-1 and a phase-2 quorum, that
-     * subset holds all chosen (committed) values.
+     * subset holds all chosen values.
      */
     List<SimulatedNode> sound() {
         return List.copyOf(sound);

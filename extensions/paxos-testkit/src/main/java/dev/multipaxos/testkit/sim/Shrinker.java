@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a failing simulation run as small as possible. A smaller run is accepted only if the same check fails in it.
- * The shrinker repeatedly reduces the numbers of events, fault types, groups, nodes, injected faults (strikes) and
- * commands, until no further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
+ * The shrinker repeatedly reduces the numbers of events, fault types, groups, nodes, strikes and commands, until no
+ * further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
  *
  * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result
  * on every machine.
@@ -166,8 +166,8 @@ final class Shrinker {
     }
 
     /**
-     * Tries to skip strikes (fault injections) in ever smaller sets: first all strikes, then each half, then each
-     * quarter, and finally each single strike.
+     * Tries to skip strikes in ever smaller sets: first all strikes, then each half, then each quarter, and finally
+     * each single strike.
      */
     private void fewerStrikes() {
         for (int size = best.scene().strikes(); size > 0; size /= 2) {

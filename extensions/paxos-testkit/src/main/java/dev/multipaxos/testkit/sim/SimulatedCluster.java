@@ -48,10 +48,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
 
     // ---- frames
 
-    /**
-     * Observes a frame (an encoded message) that enters the network, and returns the number that identifies the frame
-     * in the trace.
-     */
+    /** Observes a frame that enters the network, and returns the number that identifies the frame in the trace. */
     abstract long sent(int from, int to, SimulatedNetwork.Parcel parcel);
 
     /** Observes a frame that reaches a running process, and returns the bytes to deliver. */

@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated machine that runs the real code of a host, which is a process with replicas of many groups. The machine
- * has a disk and clocks, which survive restarts of the host. Subclasses supply the group types.
+ * A simulated machine that runs the real code of a host. The machine has a disk and clocks, which survive restarts of
+ * the host. Subclasses supply the group types.
  */
 abstract class SimulatedHost extends SimulatedProcess {
 
@@ -36,7 +36,7 @@ abstract class SimulatedHost extends SimulatedProcess {
 
     private static final int GROUPS_MAX = 20_000;
 
-    /** The host's process, from a start to the next stop or crash. */
+    /** The host's process for one incarnation. */
     private record Incarnation(HostRuntime runtime, FileStorage files, HostThreads threads) {}
 
     final int id;

@@ -35,9 +35,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs complete hosts (processes with replicas of many groups) in one thread and in simulated time. The entire run is
- * determined by the seed and by the methods that are called on this object. Subclasses supply the application: its
- * group types and its calls.
+ * Runs complete hosts in one thread and in simulated time. The entire run is determined by the seed and by the methods
+ * that are called on this object. Subclasses supply the application: its group types and its calls.
  *
  * @param <H> the kind of host
  */
@@ -117,8 +116,8 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     }
 
     /**
-     * Traces a message. The heartbeats of the catalog (the metadata group) are left out. Other groups stop their
-     * heartbeats when they are idle, but the catalog never does.
+     * Traces a message. The heartbeats of the catalog are left out. Other groups stop their heartbeats when they are
+     * idle, but the catalog never does.
      */
     @Override
     final long sent(int from, int to, SimulatedNetwork.Parcel parcel) {
@@ -423,7 +422,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     /**
      * {@return whether a state machine may keep setting timers} Each timer wakes the group, so such a group never stays
-     * quiescent (idle and silent).
+     * quiescent.
      */
     boolean mayHavePeriodicTimers() {
         return false;

@@ -6,9 +6,8 @@ import dev.multipaxos.runtime.node.SteppedNode;
 import java.util.SplittableRandom;
 
 /**
- * The background jobs of one node, from a start to the next stop or crash. In a real process each job has a thread. In
- * the simulation, each step of a job is an event. Whenever a job has work, its next step is scheduled after a random
- * delay.
+ * The background jobs of one incarnation of a node. In a real process each job has a thread. In the simulation, each
+ * step of a job is an event. Whenever a job has work, its next step is scheduled after a random delay.
  */
 final class SimulatedJobs {
 

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Receives a node's listener events and records them in the trace and the coverage counts. An instance serves the node
- * from a start to the next stop or crash.
+ * Receives a node's listener events and records them in the trace and the coverage counts. An instance serves one
+ * incarnation of the node.
  */
 final class SimulatedListener implements NodeListener {
 

@@ -61,8 +61,8 @@ final class SimulatedNetwork {
     record Parcel(Bytes frame, @Nullable Message message, String group, boolean isBulk) {}
 
     /**
-     * A frame in flight. {@code frame} holds the bytes that will arrive. {@code life} identifies the sender's
-     * incarnation, which changes at each restart. {@code again} specifies whether the frame is a duplicate.
+     * A frame in flight. {@code frame} holds the bytes that will arrive. {@code incarnation} is that of the sender.
+     * {@code again} specifies whether the frame is a duplicate.
      */
     record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int incarnation, boolean again) {
         Flight duplicate() {

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a real node on a simulated disk, network and clock. The node has no threads: the work that its threads would do
- * runs as simulation events. The time from a start of the node to its next stop or crash is called an
- * <i>incarnation</i>.
+ * runs as simulation events.
  */
 final class SimulatedNode extends SimulatedProcess {
 

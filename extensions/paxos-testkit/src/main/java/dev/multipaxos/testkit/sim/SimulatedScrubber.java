@@ -5,9 +5,9 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 import dev.multipaxos.storage.FileStorage;
 
 /**
- * Runs the storage's scrubber, which checks the disk for corruption, in simulated time. An instance serves one node
- * from a start to the next stop or crash. The scrubber must not report corruption that does not exist, and it must stop
- * reporting a corruption once the data has been repaired.
+ * Runs the storage's scrubber, which checks the disk for corruption, in simulated time. An instance serves one
+ * incarnation of a node. The scrubber must not report corruption that does not exist, and it must stop reporting a
+ * corruption once the data has been repaired.
  */
 final class SimulatedScrubber {
 

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Connects a simulated node to a state machine that has its own store (database). The store has its own files, but
- * counts as being on the node's disk. A power loss of that disk may therefore interrupt a write to the store, either in
- * the middle of a slot or during the {@code install} of a snapshot.
+ * Connects a simulated node to a state machine that has its own store. The store has its own files, but counts as being
+ * on the node's disk. A power loss of that disk may therefore interrupt a write to the store, either in the middle of a
+ * slot or during the {@code install} of a snapshot.
  */
 class SimulatedStore extends ForwardingMachine implements DurableStateMachine<Bytes, Bytes> {
 

@@ -22,9 +22,8 @@ import java.util.function.LongConsumer;
  */
 final class SimulatedWiring implements Wiring {
 
-    // A batch's timestamp is allowed to be this far ahead of the log time (the time derived from earlier batches). Both
-    // limits include a margin of 500 ms, because a snapshot may advance the log time, and this class notices the
-    // advance only after a delay.
+    // A batch's timestamp is allowed to be this far ahead of the log time. Both limits include a margin of 500 ms,
+    // because a snapshot may advance the log time, and this class notices the advance only after a delay.
     private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;

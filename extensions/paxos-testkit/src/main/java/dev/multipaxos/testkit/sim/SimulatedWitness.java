@@ -7,9 +7,9 @@ import java.io.InputStream;
 import java.util.OptionalLong;
 
 /**
- * The state machine of a witness, which is a member that votes and keeps the log but normally has no state machine.
- * Unlike a real witness, the simulated witness executes commands, so that its log can be compared with the logs of the
- * other members. Like a real witness, it takes no snapshots and has to use the snapshots of other members.
+ * The state machine of a witness. Unlike a real witness, the simulated witness executes commands, so that its log can
+ * be compared with the logs of the other members. Like a real witness, it takes no snapshots and has to use the
+ * snapshots of other members.
  */
 final class SimulatedWitness extends ForwardingMachine implements Stateless {
 

@@ -80,11 +80,7 @@ public final class Simulation {
                 : new NodeSimulation(seed, allowed, workloads.get(0), faultHook);
     }
 
-    /**
-     * Keeps the last steps for {@link Violation#trace}. Tracing slows the run down but does not change its events.
-     *
-     * @return this
-     */
+    /** Keeps the last steps for {@link Violation#trace}. Tracing slows the run down but does not change its events. */
     public Simulation traced() {
         return traced(step -> {});
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which snapshots are on a node's disk or may be there, and the contents of those snapshots. If the state
  * machine has its own store, this class also tracks how much of the log that store covers. The information is kept
- * across restarts of the node. A snapshot is <i>unverified</i> until it has been restored successfully.
+ * across restarts of the node.
  */
 final class SnapshotFacts {
 

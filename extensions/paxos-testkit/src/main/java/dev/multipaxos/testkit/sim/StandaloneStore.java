@@ -17,9 +17,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a durable state machine (one with its own store) that belongs to no node and is used only to test snapshots.
- * Callers use the wrapper as they would use a non-durable state machine. Before the wrapper installs a snapshot, it
- * simulates a restart of the process. Often it simulates another restart during the install.
+ * Wraps a durable state machine that belongs to no node and is used only to test snapshots. Callers use the wrapper as
+ * they would use a non-durable state machine. Before the wrapper installs a snapshot, it simulates a restart of the
+ * process. Often it simulates another restart during the install.
  */
 final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 

@@ -5,9 +5,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files in which one node's state machine stores its state. The files outlive each incarnation of the node (the
- * time from a start to the next stop or crash). A process exit leaves the files unchanged. A power loss may revert the
- * files to an earlier state. That state always includes the last slot that the state machine has reported as durable.
+ * The files in which one node's state machine stores its state. The files outlive each incarnation of the node. A
+ * process exit leaves the files unchanged. A power loss may revert the files to an earlier state. That state always
+ * includes the last slot that the state machine has reported as durable.
  */
 final class Store {
 

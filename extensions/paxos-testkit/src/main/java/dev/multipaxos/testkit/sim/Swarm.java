@@ -31,8 +31,7 @@ import java.util.stream.IntStream;
  * @param theme the scenario that the run focuses on
  * @param retention the policy for snapshots and log retention. Snapshot transfers use a clock that runs faster than the
  *     node's, and the policy's transfer rate refers to that clock.
- * @param scrubMicros the time between two rounds of the scrubber (the background check of the disk), or 0 to disable
- *     the scrubber
+ * @param scrubMicros the time between two rounds of the scrubber, or 0 to disable the scrubber
  * @param snapshotPaddingBytes the padding added to a snapshot
  * @param sessions the rules of the session table
  * @param remoteClients the number of clients that are not members
@@ -278,13 +277,17 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run has membership changes. The decision is made in the same way as {@link #hasLeadershipTransfers}.
+     * Decides whether the run has membership changes. The decision is made in the same way as {@link
+     * #hasLeadershipTransfers}.
      */
     private static boolean hasNewMembers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 11)).nextInt(8) == 0;
     }
 
-    /** Decides whether the run has a witness member. The decision is made in the same way as {@link #hasLeadershipTransfers}. */
+    /**
+     * Decides whether the run has a witness member. The decision is made in the same way as {@link
+     * #hasLeadershipTransfers}.
+     */
     private static boolean hasWitness(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 23)).nextInt(8) == 0;
     }
@@ -362,8 +365,8 @@ record Swarm(
     }
 
     /**
-     * {@return whether the node is upgraded to the next application version at a given start} The number {@code incarnation}
-     * identifies that start.
+     * {@return whether the node is upgraded to the next application version at a given start} The number {@code
+     * incarnation} identifies that start.
      */
     boolean isUpgraded(int node, int incarnation) {
         long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ incarnation;

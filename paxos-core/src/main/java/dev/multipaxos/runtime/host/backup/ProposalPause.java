@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.host.backup;
 
 /**
- * Keeps a host from proposing values in the groups that it leads, including the catalog (the metadata group). The pause
- * lets a backup capture all groups as they were at a single moment. Commands wait in their queues meanwhile. A pause
- * ends by itself. Owned by the loop.
+ * Keeps a host from proposing values in the groups that it leads, including the catalog. The pause lets a backup
+ * capture all groups as they were at a single moment. Commands wait in their queues meanwhile. A pause ends by itself.
+ * Owned by the loop.
  */
 public final class ProposalPause {
     private static final long MILLIS_MAX = 5_000;

@@ -51,8 +51,8 @@ public final class Catalog {
     }
 
     /**
-     * {@return a local counter that grows whenever a host's role changes} A host is either a witness, which keeps only
-     * logs, or a full host, which also runs the state machines.
+     * {@return a local counter that grows whenever a host's role changes} A host is either a witness or a full host,
+     * which also runs the state machines.
      */
     public int roleChanges() {
         return roleChanges.get();
@@ -64,8 +64,8 @@ public final class Catalog {
     }
 
     /**
-     * {@return the last number that the catalog has assigned} Groups, placements (a group's replica on one host) and
-     * changes of a group's hosts all get their numbers from one sequence.
+     * {@return the last number that the catalog has assigned} Groups, placements and changes of a group's hosts all get
+     * their numbers from one sequence.
      */
     public int lastNumber() {
         return lastNumber;

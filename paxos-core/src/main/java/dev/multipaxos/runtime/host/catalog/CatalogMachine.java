@@ -143,7 +143,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         return CatalogResult.done(0);
     }
 
-    /** {@return why a host that has full replicas (replicas with a state machine) cannot run as a witness} */
+    /** {@return why a host that has full replicas cannot run as a witness} */
     public static String notAWitness(int host) {
         return "host " + host + " has full replicas, and cannot become a witness: start it without witness(). To"
                 + " replace it, join a witness with a new id and an empty directory, and call retire(" + host + ")";

@@ -11,12 +11,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses hosts for the groups that one catalog command creates or moves. A host is either a witness, which keeps only
- * logs, or a full host, which also runs the state machines. The policy first prefers the zone with the fewest replicas
- * of the group, then a reachable host, and then a full host over a witness. Among the remaining hosts, it prefers the
- * host of the group's preferred leader, then a host that already has the group's data, and finally the host with the
- * fewest groups. Fewer than half of a group's replicas are on witnesses, so that every majority includes a replica with
- * a state machine.
+ * Chooses hosts for the groups that one catalog command creates or moves. The policy first prefers the zone with the
+ * fewest replicas of the group, then a reachable host, and then a full host over a witness. Among the remaining hosts,
+ * it prefers the host of the group's preferred leader, then a host that already has the group's data, and finally the
+ * host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so that every majority includes
+ * a replica with a state machine.
  *
  * <p>Every host must make the same choice, because the choice is part of the catalog's state machine. Changing these
  * rules therefore needs a new format of the catalog. There are two formats so far, and only format 2 stores the hosts'

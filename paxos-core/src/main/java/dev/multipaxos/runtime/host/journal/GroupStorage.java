@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
  * the group's state, such as its promise, belongs to no slot. This class keeps all such state in memory, so that
- * journal compaction (a sweep) can append it again even while the group is quiescent or stopped.
+ * journal compaction can append it again even while the group is quiescent or stopped.
  * <p>A {@code ChosenUpTo} record marks the slot up to which all slots are chosen. Replay delivers that record after all
  * votes and chosen values, wherever it lies in the journal. {@link JournalCompaction} can therefore copy a slot's last
  * record to the end of the journal at any time, even past the {@code ChosenUpTo} record that covers the slot.
@@ -68,7 +68,7 @@ public final class GroupStorage implements DurableStorage {
     private boolean owesInstalled; // Whether the field "installed" has yet to be written to the journal.
     private Bytes refusal = Bytes.EMPTY;
     private long top; // The highest slot that any record refers to.
-    private long topAtCompaction; // The value of top at the last sweep.
+    private long topAtCompaction; // The value of top at the last compaction.
     private long obsoleteUpTo; // A durable snapshot covers the log up to this slot.
     private long trimmedUpTo; // The last truncation point that was passed to the underlying storage.
     private long bytesSinceTrim;
@@ -78,7 +78,7 @@ public final class GroupStorage implements DurableStorage {
     private boolean isDamaged;
     private boolean hasWarned;
     private @Nullable LogTail tail; // Null unless a continuous backup reads this replica.
-    private boolean isTailRead; // Whether the log was read since the last sweep.
+    private boolean isTailRead; // Whether the log was read since the last compaction.
 
     GroupStorage(SharedJournal journal, int number) {
         this.journal = journal;
@@ -319,8 +319,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Remembers the truncation point, but truncates nothing yet. The next sweep passes the truncation points of all
-     * groups to the underlying storage together.
+     * Remembers the truncation point, but truncates nothing yet. The next compaction passes the truncation points of
+     * all groups to the underlying storage together.
      */
     @Override
     public synchronized void trim(int ofGroup, long upTo, long restatedFrom, long keepBytes) {
@@ -336,7 +336,7 @@ public final class GroupStorage implements DurableStorage {
         return obsoleteUpTo;
     }
 
-    // ---- sweeps
+    // ---- compactions
 
     /** {@return the node that uses this storage; null if none is running} */
     @Nullable
@@ -344,7 +344,10 @@ public final class GroupStorage implements DurableStorage {
         return owner;
     }
 
-    /** {@return whether taking a snapshot would free space, and would cost less than copying the log in every sweep} */
+    /**
+     * {@return whether taking a snapshot would free space, and would cost less than copying the log in every
+     * compaction}
+     */
     synchronized boolean wantsSnapshot() {
         return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
     }
@@ -364,7 +367,7 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Handles a sweep (compaction) of the shared journal.
+     * Handles a compaction of the shared journal.
      *
      * @param isUrgent whether recent segments must be freed too
      * @return the last slot whose records must be copied so that old segments can be deleted; 0 if there is none

@@ -12,19 +12,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compacts the shared journal in passes that are called sweeps. A segment can be deleted only when no group needs it,
- * so a sweep visits all groups. Each group that has executed commands takes a snapshot. Every group appends a new copy
- * of the state that belongs to no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a
- * snapshot might still need records from before the last sweep. Those records are appended again too. Finally, the
- * storage is trimmed once for all groups. On a full disk, the sweep pauses until its next step fits.
+ * Compacts the shared journal. A segment can be deleted only when no group needs it, so a compaction visits all groups.
+ * Each group that has executed commands takes a snapshot. Every group appends a new copy of the state that belongs to
+ * no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a snapshot might still need
+ * records from before the last compaction. Those records are appended again too. Finally, the storage is trimmed once
+ * for all groups. On a full disk, the compaction pauses until its next step fits.
  *
- * <p>Owned by the storage thread, which runs a small step of the sweep between two fsyncs.
+ * <p>Owned by the storage thread, which runs a small step of the compaction between two fsyncs.
  */
 final class JournalCompaction {
 
     /**
-     * The more a sweep has rewritten, the longer the next sweep waits: for each rewritten byte, the journal must grow
-     * by this many additional bytes. As a result, sweeps cause only a limited share of all writes.
+     * The more a compaction has rewritten, the longer the next compaction waits: for each rewritten byte, the journal
+     * must grow by this many additional bytes. As a result, compactions cause only a limited share of all writes.
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 
@@ -32,14 +32,14 @@ final class JournalCompaction {
     private static final int STEP_BYTES = 128 << 10;
 
     /**
-     * The approximate maximum number of bytes that a group appends again in a sweep, not counting its snapshot and its
-     * log.
+     * The approximate maximum number of bytes that a group appends again in a compaction, not counting its snapshot and
+     * its log.
      */
     private static final int RESTATED_BYTES = 512;
 
     /**
-     * The interval between sweeps while disk space is low or the journal is corrupt. While space is low, this is also
-     * the longest time that a sweep waits for a snapshot.
+     * The interval between compactions while disk space is low or the journal is corrupt. While space is low, this is
+     * also the longest time that a compaction waits for a snapshot.
      */
     private static final long URGENT_NANOS = 10_000_000_000L;
 
@@ -52,20 +52,20 @@ final class JournalCompaction {
     private final List<GroupTrim> trims = new ArrayList<>();
     private @Nullable LogRelocation copy;
     private boolean isInProgress;
-    private boolean hasTimedOut; // Snapshot requests have timed out, so this sweep waits for no more snapshots.
-    private boolean wasSpaceLow; // Whether disk space was low when the last sweep began.
+    private boolean hasTimedOut; // Snapshot requests have timed out, so this compaction waits for no more snapshots.
+    private boolean wasSpaceLow; // Whether disk space was low when the last compaction began.
     private long startPosition;
     private long requestedPosition; // The journal position at the last snapshot request.
     private long requestedNanos;
     private long endedPosition;
     private long repeatedBytes;
-    // The journal below this position is not retained for lagging members. 0 if the sweep is not urgent.
+    // The journal below this position is not retained for lagging members. 0 if the compaction is not urgent.
     private long urgentBelow;
 
     /**
      * Creates an instance after the journal has been replayed.
      *
-     * @param onStart runs when a sweep begins
+     * @param onStart runs when a compaction begins
      * @param foundBytes the number of bytes in the replayed journal that no snapshot covers
      */
     JournalCompaction(SharedJournal journal, Runnable onStart, long foundBytes, long nowNanos) {
@@ -145,8 +145,8 @@ final class JournalCompaction {
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
         if (nowNanos - requestedNanos >= URGENT_NANOS) {
-            // While space stays low, wait until the journal has grown by more than the last sweep rewrote. Sweeping
-            // sooner would only fill the disk.
+            // While space stays low, wait until the journal has grown by more than the last compaction rewrote.
+            // Compacting sooner would only fill the disk.
             wasSpaceLow &= isSpaceLow();
             boolean mayMakeRoom =
                     isSpaceLow() && (!wasSpaceLow || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);

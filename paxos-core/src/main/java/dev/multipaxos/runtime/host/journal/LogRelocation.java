@@ -47,8 +47,8 @@ final class LogRelocation implements DurableStorage.RecordVisitor {
 
     /** Copies the next slots, and returns their approximate size in bytes. */
     long step() throws StorageException {
-        // A slow snapshot may have ended meanwhile. Copying the slots that it covers would delay the next sweep, which
-        // would then have an even longer log to copy.
+        // A slow snapshot may have ended meanwhile. Copying the slots that it covers would delay the next compaction,
+        // which would then have an even longer log to copy.
         next = Math.max(next, part.trimmedUpTo(part.number()) + 1);
         if (next > lastSlot) {
             return 0;

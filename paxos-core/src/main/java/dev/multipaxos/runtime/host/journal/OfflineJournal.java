@@ -34,7 +34,7 @@ public final class OfflineJournal {
         return journal.forCatalog();
     }
 
-    /** {@return the numbers of the placements (the groups' replicas on this host) that have records, ascending} */
+    /** {@return the numbers of the placements that have records, ascending} */
     public List<Integer> numbers() {
         return journal.numbers();
     }

@@ -34,7 +34,7 @@ public final class StorageJob implements Job {
      * Creates the job after the journal has been replayed.
      *
      * @param writers the queue of groups that have records to write; the journal also uses it to wake this thread
-     * @param onCompaction runs when a sweep (a compaction of the journal) begins, so that the catalog can truncate its log too
+     * @param onCompaction runs when a compaction of the journal begins, so that the catalog can truncate its log too
      */
     public StorageJob(
             SharedJournal journal, BatchQueue<JournalWrites> writers, Runnable onCompaction, TimeSource time) {

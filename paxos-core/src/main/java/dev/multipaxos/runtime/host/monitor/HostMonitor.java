@@ -129,8 +129,7 @@ public final class HostMonitor {
      * Runs the periodic work. Called by the event loop.
      *
      * @param applyBytes the backlog of all state machines, in bytes
-     * @param callbacks the executor on which fsync durations are reported to the meters (the application's metrics
-     *     collectors)
+     * @param callbacks the executor on which fsync durations are reported to the meters
      * @param background a single thread for the health check, which takes too long for the loop if there are many
      *     groups
      */

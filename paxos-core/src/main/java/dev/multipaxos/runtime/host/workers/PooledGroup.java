@@ -5,8 +5,8 @@ import dev.multipaxos.runtime.store.StoreLifecycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that runs on a host's shared threads. The node belongs either to an application's group or to the catalog, the
- * group that lists all other groups. Thread-safe.
+ * A node that runs on a host's shared threads. The node belongs either to an application's group or to the catalog.
+ * Thread-safe.
  */
 public interface PooledGroup extends NodeLog.GroupLogContext {
 

@@ -13,15 +13,15 @@ import java.util.function.Consumer;
  * The worker pools that a host's groups share.
  *
  * @param apply opens groups and runs their state machines
- * @param catalog runs the state machine of the catalog (the list of all groups); this separate pool keeps a hung
- *     application state machine from delaying the catalog
+ * @param catalog runs the state machine of the catalog; this separate pool keeps a hung application state machine from
+ *     delaying the catalog
  * @param check decodes commands before they enter a log
  * @param catchUp reads the journal for lagging members
  * @param transfer sends and fetches snapshots
  * @param smallSnapshots writes the snapshots that are small enough to be stored in the journal instead of a file; this
  *     separate pool keeps a large snapshot from delaying small ones
  * @param largeSnapshots writes the other snapshots, and closes and deletes stores
- * @param queries run queries on views (immutable images of a state machine's state)
+ * @param queries run queries on views
  */
 public record WorkerPools(
         WorkerPool apply,

@@ -28,7 +28,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * @param freshness the freshness that a query requires; null for a command
      * @param bookmark records the last slot that the caller has seen; the call's result advances the bookmark
      * @param nearest whether the query should go to the nearest replica
-     * @param known for a watch (a query that is repeated to report changes), the hash of the last result; otherwise 0
+     * @param known for a watch, the hash of the last result; otherwise 0
      */
     public record Request(
             @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known, boolean isFeed) {

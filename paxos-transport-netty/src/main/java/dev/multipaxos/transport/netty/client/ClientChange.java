@@ -20,8 +20,8 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
     private volatile boolean cancelled;
 
     /**
-     * The membership version (the slot of the last membership change) at the time when this change was first requested.
-     * It is -1 until a member has reported the version.
+     * The membership version at the time when this change was first requested. It is -1 until a member has reported the
+     * version.
      */
     private long base = -1;
     /** The leaders that may still propose the change. */

@@ -67,8 +67,8 @@ public final class ClientRuntime {
     private @Nullable Future<?> idleTimer;
 
     /**
-     * The groups that the next {@link #checkTimeouts} checks for timeouts and retries. Every group with pending calls is in
-     * this set or in {@link #watching}.
+     * The groups that the next {@link #checkTimeouts} checks for timeouts and retries. Every group with pending calls
+     * is in this set or in {@link #watching}.
      */
     private final Set<GroupClient> busy = new LinkedHashSet<>();
 
@@ -192,7 +192,7 @@ public final class ClientRuntime {
         }
     }
 
-    /** Makes the next flush and the next sweep include a group whose state has changed. */
+    /** Makes the next flush and the next timeout check include a group whose state has changed. */
     public void wake(GroupClient group) {
         if (!group.isFlushDue && !closed) {
             group.isFlushDue = true;

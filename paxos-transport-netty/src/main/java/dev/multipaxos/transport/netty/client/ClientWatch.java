@@ -17,9 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
- * differs from the previous result. A bookmark (a record of the last slot seen) ensures that no result is older than
- * the previous result, whichever member serves the query. The bookmark also ties the watch to the group that sent the
- * first result.
+ * differs from the previous result. A bookmark ensures that no result is older than the previous result, whichever
+ * member serves the query. The bookmark also ties the watch to the group that sent the first result.
  *
  * @param <R> the result type
  */

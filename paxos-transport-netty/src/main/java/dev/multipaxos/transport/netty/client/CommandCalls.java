@@ -47,7 +47,7 @@ public final class CommandCalls {
     /** Whether a numbered command is not in flight and must be resent. */
     private boolean resend;
 
-    /** The lowest number of a command that the log has deferred (not executed); 0 if there is none. */
+    /** The lowest number of a command that the log has deferred; 0 if there is none. */
     private long firstDeferred;
 
     /** The session's floor when deferred commands were last resent; 0 if that command had to be sent again. */
@@ -143,8 +143,7 @@ public final class CommandCalls {
         }
         pacer.onFloor(session.floor(), now);
         refuseLate(now);
-        // The floor is the lowest sequence number whose result the cluster still keeps. Flow control counts every
-        // command from the floor on, because their results all use memory in the cluster.
+        // Flow control counts every command from the floor on, because their results all use memory in the cluster.
         while (session.hasCapacity()
                 && !waiting.isEmpty()
                 && resends.allows(session.next())

@@ -4,9 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs a warning when a client's watches (subscriptions to a query's result) get no responses. The warning is logged at
- * most once a minute. A watch has no deadline. Without the warning, a process that only watches would not notice that
- * the cluster rejects it. Owned by the client's event loop.
+ * Logs a warning when a client's watches get no responses. The warning is logged at most once a minute. A watch has no
+ * deadline. Without the warning, a process that only watches would not notice that the cluster rejects it. Owned by the
+ * client's event loop.
  */
 final class StaleWatchWarning {
     private static final Logger LOG = LoggerFactory.getLogger(StaleWatchWarning.class);

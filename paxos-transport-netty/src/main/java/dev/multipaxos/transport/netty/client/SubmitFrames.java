@@ -7,10 +7,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Arrays;
 
-/**
- * Assembles a client's frames (network messages) in one reused array, which the write queue copies. Owned by the
- * client's event loop.
- */
+/** Assembles a client's frames in one reused array, which the write queue copies. Owned by the client's event loop. */
 public final class SubmitFrames {
 
     /** A frame takes no further commands beyond this size, because a larger frame would delay its first command. */

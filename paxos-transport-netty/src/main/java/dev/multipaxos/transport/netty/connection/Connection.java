@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * The base class of inbound and outbound connections. It manages a connection from the handshake until the connection
  * is closed. All methods run on the connection's event loop.
  *
- * Until {@link #admit} is called, only a hello (the handshake frame) or a refusal is accepted, and the handshake
- * deadline applies. Any error, including an exception from the layer above, closes only this connection.
+ * Until {@link #admit} is called, only a hello or a refusal is accepted, and the handshake deadline applies. Any error,
+ * including an exception from the layer above, closes only this connection.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {

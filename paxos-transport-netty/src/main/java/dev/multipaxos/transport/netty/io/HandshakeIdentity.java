@@ -7,8 +7,8 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the identity that the sender claims in its hello (the handshake frame). The sender's certificate must prove
- * this identity. The layer above the transport handles the hello's other fields.
+ * Reads the identity that the sender claims in its hello. The sender's certificate must prove this identity. The layer
+ * above the transport handles the hello's other fields.
  */
 public final class HandshakeIdentity {
 

@@ -66,8 +66,8 @@ public final class AcceptedConnection extends Connection {
         if (isRelayed) {
             throw new FrameException("sent a second hello");
         }
-        // Authenticate first. The node records the contents of every hello (handshake frame) that it checks, and must
-        // not record the hello of an impostor.
+        // Authenticate first. The node records the contents of every hello that it checks, and must not record the
+        // hello of an impostor.
         String authenticationError = authenticationError(HandshakeIdentity.node(hello));
         if (authenticationError != null) {
             reject(context, authenticationError, Bytes.EMPTY);

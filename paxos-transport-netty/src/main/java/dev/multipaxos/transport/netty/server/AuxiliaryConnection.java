@@ -37,7 +37,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
      * @param shared the resources shared with the other links
      * @param node the node's id
      * @param address the node's address
-     * @param hello the frame kind of the link's hello (handshake frame), which tells the node the link's purpose
+     * @param hello the frame kind of the link's hello, which tells the node the link's purpose
      * @param queuedBytesMax the maximum number of bytes queued for sending
      * @param nodeIsWanted returns whether the transport still wants any connection to the node
      * @param peerActivity see {@link SilenceDetector}

@@ -33,7 +33,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     /** The maximum number of connections with an unfinished handshake. Only an attacker would open more. */
     private static final int HANDSHAKES_MAX = 1_024;
 
-    /** Identifies a peer connection by the node and the kind of hello (handshake frame) that opened it. */
+    /** Identifies a peer connection by the node and the kind of hello that opened it. */
     record Sender(int node, byte hello) {}
 
     private final NettyOptions options;

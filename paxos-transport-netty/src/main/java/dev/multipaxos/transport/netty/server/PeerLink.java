@@ -67,7 +67,7 @@ public final class PeerLink {
 
     /** The owner of a link. The owner defines the link's purpose. These methods are called on the link's event loop. */
     interface Use {
-        /** {@return the frame kind of the link's hello (handshake frame)} */
+        /** {@return the frame kind of the link's hello} */
         byte hello();
 
         /** {@return whether the link should reconnect} */

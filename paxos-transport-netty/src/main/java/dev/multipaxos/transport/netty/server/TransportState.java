@@ -20,7 +20,6 @@ import org.slf4j.event.Level;
  * The state of a transport between start and close.
  *
  * @param listening the server channel
- * @param inboundConnections the inbound connections
  * @param links the resources shared by the outbound connections
  */
 public record TransportState(Channel listening, InboundConnections inboundConnections, PeerLink.Shared links) {

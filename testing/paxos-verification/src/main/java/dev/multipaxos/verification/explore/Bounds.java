@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The bounds of an exploration, in which the model checker visits every state that a small cluster can reach.
  *
  * @param acceptors the number of members, all of them voters, with ids 1, 2, 3 …
- * @param proposers the number of members that may campaign (start an election); they are the members with the lowest
- *     ids
+ * @param proposers the number of members that may campaign; they are the members with the lowest ids
  * @param ballots the maximum number of campaigns across all nodes; each uses a new ballot
  * @param slots the last slot in which a leader proposes new values
  * @param alpha the maximum number of slots in flight

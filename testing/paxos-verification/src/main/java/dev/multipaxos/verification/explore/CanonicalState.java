@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The canonical form of a node's state. It holds only the state that safety can still depend on. The explorer (the
- * model checker) treats states with the same canonical form as equal. This is called reduction.
+ * The canonical form of a node's state. It holds only the state that safety can still depend on. The explorer treats
+ * states with the same canonical form as equal. This is called reduction.
  *
  * @param prospects flags for the events that may still affect the node; see the constants
  * @param durable the promise and the votes that the node believes to be on its disk

@@ -1,15 +1,15 @@
 package dev.multipaxos.verification.explore;
 
 /**
- * Tracks which nodes have campaigned (started an election) in which round. A ballot consists of a round and a node id.
- * The state vector, which encodes the cluster's state as numbers, holds one bit mask of nodes per round.
+ * Tracks which nodes have campaigned in which round. The state vector, which encodes the cluster's state as numbers,
+ * holds one bit mask of nodes per round.
  *
  * <p>A node may campaign in any round above the highest round that it knows, because a message could have told the node
- * that the rounds in between are already in use. If the explorer merges equivalent states (an option called reduction),
- * three more rules apply. First, each round is used only once. Second, a round may be skipped only if some node can
- * still campaign in it later. Third, nodes begin to campaign in id order: node 2 only after node 1, and so on. Each
- * excluded run differs from an explored run only in ballot numbers and proposer ids. The third rule does not apply if
- * the membership can change, because nodes are then not interchangeable.
+ * that the rounds in between are already in use. With reduction (see {@link CanonicalState}), three more rules apply.
+ * First, each round is used only once. Second, a round may be skipped only if some node can still campaign in it later.
+ * Third, nodes begin to campaign in id order: node 2 only after node 1, and so on. Each excluded run differs from an
+ * explored run only in ballot numbers and proposer ids. The third rule does not apply if the membership can change,
+ * because nodes are then not interchangeable.
  */
 final class Rounds {
 

@@ -425,7 +425,7 @@ final class Steps {
     /**
      * Checks three assumptions. First, the same state and input give the same outcome. Second, a duplicate message
      * leaves the state unchanged. Third, two states behave in the same way if the explorer merges them because they
-     * have the same {@link CanonicalState} (this merging is called reduction).
+     * have the same {@link CanonicalState}.
      */
     private void checkFunction(Local local, int input, Turn turn, Outcome outcome) {
         NodeState after = turn.after();

@@ -14,9 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs one turn (event loop iteration) of a node: the node handles an input and produces its output. The turn uses the
- * real replica and the real durability gate, both restored to a given state. The gate holds messages back until the
- * disk is synced. Every outgoing message is immediately checked against the disk.
+ * Runs one turn of a node: the node handles an input and produces its output. The turn uses the real replica and the
+ * real durability gate, both restored to a given state. Every outgoing message is immediately checked against the disk.
  */
 final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 

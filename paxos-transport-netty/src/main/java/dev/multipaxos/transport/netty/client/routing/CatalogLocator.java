@@ -21,10 +21,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up the hosts of a named group in the catalog (the metadata group that lists all groups), and routes calls to
- * that group's leader. When the leader is unknown, the client asks one host after another where the group runs (a
- * locate request). Messages address the group by its id, not its name, and the client drops the session when the id
- * changes. A request to one group therefore never reaches a later group of the same name. Owned by one event loop.
+ * Looks up the hosts of a named group in the catalog, and routes calls to that group's leader. When the leader is
+ * unknown, the client asks one host after another where the group runs (a locate request). Messages address the group
+ * by its id, not its name, and the client drops the session when the id changes. A request to one group therefore never
+ * reaches a later group of the same name. Owned by one event loop.
  */
 final class CatalogLocator implements Locator, Route {
     private static final long PAUSE_NANOS_MIN = 10_000_000;

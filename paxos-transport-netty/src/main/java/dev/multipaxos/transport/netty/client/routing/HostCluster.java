@@ -50,7 +50,7 @@ public final class HostCluster implements ClientRuntime.Cluster {
      */
     private @Nullable ServerLink first;
 
-    /** The highest membership version (slot of the last membership change) that any host has reported. */
+    /** The highest membership version that any host has reported. */
     private long version;
 
     private boolean closed;

@@ -3,10 +3,10 @@ package dev.multipaxos.transport.netty.client.routing;
 import dev.multipaxos.wire.client.ClientMessage;
 
 /**
- * The latest membership version that any member has reported to a client. The version is the slot of the last
- * membership change. A member with an older version may be lagging. Alternatively, that member may belong to a second
- * cluster, which an operator bootstrapped by accident, by running the original start commands again on empty
- * directories. In both cases, the member may lack the latest writes. Owned by the client's event loop.
+ * The latest membership version that any member has reported to a client. A member with an older version may be
+ * lagging. Alternatively, that member may belong to a second cluster, which an operator bootstrapped by accident, by
+ * running the original start commands again on empty directories. In both cases, the member may lack the latest writes.
+ * Owned by the client's event loop.
  */
 final class KnownMembershipVersion {
 

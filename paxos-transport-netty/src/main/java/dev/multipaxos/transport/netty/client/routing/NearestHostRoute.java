@@ -13,10 +13,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The route to the nearest host of one group. That host is selected by a race: the client sends a locate request (which
- * asks where the group runs) to all hosts in parallel, and the winner is the first host to report that it runs the
- * group. If no host wins, the reads take the same route as the group's other calls. Only reads start a race, so an idle
- * client sends no requests. Owned by one event loop.
+ * The route to the nearest host of one group. That host is selected by a race: the client sends a locate request to all
+ * hosts in parallel, and the winner is the first host to report that it runs the group. If no host wins, the reads take
+ * the same route as the group's other calls. Only reads start a race, so an idle client sends no requests. Owned by one
+ * event loop.
  */
 final class NearestHostRoute implements Route {
 
