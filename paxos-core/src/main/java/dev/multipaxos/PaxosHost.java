@@ -449,7 +449,7 @@ public final class PaxosHost implements AutoCloseable {
         /**
          * Sets the failure domain of a host that uses {@link #cluster} or {@link #join}. By default it has none.
          *
-         * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
+         * @param zone the name of a site or rack; see {@code docs/guide/groups.md}
          */
         public Builder zone(String zone) {
             this.zone = zone.strip();
@@ -506,7 +506,7 @@ public final class PaxosHost implements AutoCloseable {
          * Makes this host a witness. A witness votes in its groups and keeps their logs, but runs no state machines and
          * leads no group. It takes groups of any type, and needs no {@link #types}. Fewer than half of a group's
          * replicas are placed on witnesses. A host that already has replicas with state machines cannot be restarted as
-         * a witness. See {@code docs/guide/witnesses.md}.
+         * a witness. See {@code docs/guide/groups.md}.
          */
         public Builder witness() {
             this.isWitness = true;

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the commands of a {@link Scenario} and returns their output. {@code docs/internals/scenarios.md} describes
+ * Executes the commands of a {@link Scenario} and returns their output. {@code docs/internals/testing.md} describes
  * each command.
  */
 final class ScenarioRunner {

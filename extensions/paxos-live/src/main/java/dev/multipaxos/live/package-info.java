@@ -1,4 +1,4 @@
-/** Web pages that show a running cluster. See {@code docs/guide/live-page.md}. */
+/** Web pages that show a running cluster. See {@code docs/guide/monitoring.md}. */
 @NullMarked
 package dev.multipaxos.live;
 

@@ -4,8 +4,8 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.ranges.Ranges;
 
 /**
- * The examples of {@code docs/guide/live-page.md}, kept here so that the compiler checks them. The tests use free ports
- * instead of the ports in these examples.
+ * The examples of {@code docs/guide/monitoring.md}, kept here so that the compiler checks them. The tests use free
+ * ports instead of the ports in these examples.
  */
 final class GuideExample {
 

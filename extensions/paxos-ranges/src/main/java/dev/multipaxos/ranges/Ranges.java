@@ -277,7 +277,7 @@ public final class Ranges implements AutoCloseable {
     /**
      * Writes a consistent snapshot of all tables to a file, without blocking writers. The backup contains every write
      * that was acknowledged before this call, regardless of clock accuracy. The data is streamed, and the file appears
-     * only when it is complete and durable. See {@code docs/guide/backup-ranges.md}.
+     * only when it is complete and durable. See {@code docs/guide/ranges.md}.
      *
      * @param file the file to create; it is not encrypted
      * @return the description of the backup

@@ -154,7 +154,7 @@ class PaxosSettingsTest {
 
     @Test
     void theGuideListsEveryKey() throws IOException {
-        assertThat(Files.readString(Path.of("../../docs/guide/settings.md")))
+        assertThat(Files.readString(Path.of("../../docs/guide/configuration.md")))
                 .contains(Keys.ALL.stream().map(key -> "`" + key + "`").toList());
     }
 

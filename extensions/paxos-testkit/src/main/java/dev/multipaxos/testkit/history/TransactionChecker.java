@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Checks whether a history of transactions is serializable. See {@code docs/guide/checking-transactions.md}.
+ * Checks whether a history of transactions is serializable. See {@code docs/guide/linearizability.md}.
  *
  * <p>A transaction <i>counts</i> if it is known to have taken effect. Every committed transaction counts. A transaction
  * of unknown outcome counts if one of its writes was read by another transaction that counts. A read is checked only if

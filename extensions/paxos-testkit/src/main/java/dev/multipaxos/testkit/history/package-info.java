@@ -6,7 +6,7 @@
  * dev.multipaxos.testkit.history.WitnessChecker}. See {@code docs/guide/linearizability.md}.
  *
  * <p>To check serializability, record each attempt as a {@link dev.multipaxos.testkit.history.Transaction} and run the
- * {@link dev.multipaxos.testkit.history.TransactionChecker}. See {@code docs/guide/checking-transactions.md}.
+ * {@link dev.multipaxos.testkit.history.TransactionChecker}. See {@code docs/guide/linearizability.md}.
  */
 @NullMarked
 package dev.multipaxos.testkit.history;

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32;
 
 /**
- * The durable state machine of {@code docs/guide/state-machines.md}. It counts page visits and appends the counts to
+ * The durable state machine of {@code docs/guide/durable-state.md}. It counts page visits and appends the counts to
  * its own file as a sequence of transactions. At startup, the state machine reads the file up to the first incomplete
  * transaction.
  */

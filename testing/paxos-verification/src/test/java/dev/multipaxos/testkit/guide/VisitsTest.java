@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the durable state machine of {@code docs/guide/state-machines.md} fulfils its contract. */
+/** Tests that the durable state machine of {@code docs/guide/durable-state.md} fulfils its contract. */
 @Timeout(120)
 class VisitsTest {
 

@@ -29,7 +29,7 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
             # Which seeds catch which planted bug
 
             `bin/planted-bugs --record` writes this page, and `PlantedBugsTest` reads it. Do not edit it.
-            [Planted bugs](../../../../../docs/internals/planted-bugs.md) explains the columns.
+            [Planted bugs](../../../../../docs/internals/testing.md) explains the columns.
 
             Each row is a deliberate bug that the tests must find. "Caught by" names a test, an exception that was
             thrown, or one of the simulator's checks, which are described in

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.List;
 
-/** Bugs in the placement of groups on hosts. Each violates a rule of {@code docs/internals/placement.md}. */
+/** Bugs in the placement of groups on hosts. Each violates a rule of {@code docs/internals/hosts.md}. */
 final class PlacementMutants {
 
     private static final String MACHINE = "host/catalog/CatalogMachine";
