@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the examples of {@code docs/guide/changing-members.md} and {@code witnesses.md}. */
+/** Runs the examples of {@code docs/guide/changing-members.md} and {@code zones.md}. */
 class MembersGuideTest {
 
     private static final Membership FOUNDERS = Membership.of("1=lockers-1:1", "2=lockers-2:2", "3=lockers-3:3");

@@ -139,7 +139,7 @@ final class LeakMutants {
                                 "after sending a snapshot, a node keeps the subsequent log for the receiver forever,"
                                         + " even if the receiver falls silent",
                                 silent,
-                                silent + " && !sending.over")
+                                silent + " && !sending.done")
                         .foundBy(
                                 "runtime.snapshot.SnapshotTransferTest.the_log_after_a_snapshot_is_kept_until_the_receiver_has_fetched_that_log_or_timed_out"));
     }

@@ -46,7 +46,7 @@ final class MemberMutants {
                                 "NEW_CONFIGURATION_NOT_ASKED",
                                 "a leader does not send prepares to the members of a future configuration",
                                 "long silent = audience() & ~merging.complete();",
-                                "long silent = members.of(learner.chosenUpTo() + 1).indexCount() & ~merging.complete();")
+                                "long silent = members.of(learner.chosenUpTo() + 1).mask() & ~merging.complete();")
                         .foundBy("core.ReconfigurationTest.a_dead_member_is_replaced_while_no_commands_are_proposed"),
                 core(
                                 "Proposer",

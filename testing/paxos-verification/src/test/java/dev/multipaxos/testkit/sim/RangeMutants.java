@@ -108,8 +108,8 @@ final class RangeMutants {
                         setDecide(decide))
                         .exceptionallyCompose(lost -> caller.groups.sleep(3_000_000_000L)
                                 .thenCompose(slept -> propose(coordinator, Request.newBuilder().setTime(time)
-                                        .setAsk(prepared.get(0).answer().getHolder())))
-                                .thenCompose(asked -> asked.answer().getStatus() == Status.LATE
+                                        .setAsk(prepared.get(0).response().getHolder())))
+                                .thenCompose(asked -> asked.response().getStatus() == Status.LATE
                                         ? completedFuture(asked) : failedFuture(lost)))"""),
                 of(
                         "client/Commit",
