@@ -1,26 +1,19 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.operator.backup.BackupSettings;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** The options for taking a backup. Instances are immutable. */
 public final class BackupOptions {
-    private final @Nullable BackupKeys keys;
-    private final boolean allowsStale;
-    private final boolean isConsistent;
-    private final Consumer<String> progress;
+    private final BackupSettings settings;
 
-    private BackupOptions(
-            @Nullable BackupKeys keys, boolean allowsStale, boolean isConsistent, Consumer<String> progress) {
-        this.progress = progress;
-        this.isConsistent = isConsistent;
-        this.keys = keys;
-        this.allowsStale = allowsStale;
+    private BackupOptions(BackupSettings settings) {
+        this.settings = settings;
     }
 
     /** {@return the default options} The backup is not encrypted, and a quorum must confirm that it is up to date. */
     public static BackupOptions defaults() {
-        return new BackupOptions(null, false, false, report -> {});
+        return new BackupOptions(new BackupSettings(null, false, false, report -> {}));
     }
 
     /**
@@ -29,7 +22,7 @@ public final class BackupOptions {
      * @param with the encryption keys
      */
     public BackupOptions withKeys(BackupKeys with) {
-        return new BackupOptions(with, allowsStale, isConsistent, progress);
+        return new BackupOptions(settings.withKeys(with));
     }
 
     /**
@@ -40,7 +33,7 @@ public final class BackupOptions {
      *     false, the backup fails
      */
     public BackupOptions withStaleAllowed(boolean allowed) {
-        return new BackupOptions(keys, allowed, isConsistent, progress);
+        return new BackupOptions(settings.withStaleAllowed(allowed));
     }
 
     /**
@@ -52,7 +45,7 @@ public final class BackupOptions {
      * @param wanted if false, each group is copied at a slightly different moment
      */
     public BackupOptions withConsistentGroups(boolean wanted) {
-        return new BackupOptions(keys, allowsStale, wanted, progress);
+        return new BackupOptions(settings.withConsistentGroups(wanted));
     }
 
     /**
@@ -62,23 +55,10 @@ public final class BackupOptions {
      *     often, on the thread that copies, which waits for it
      */
     public BackupOptions withProgress(Consumer<String> listener) {
-        return new BackupOptions(keys, allowsStale, isConsistent, listener);
+        return new BackupOptions(settings.withProgress(listener));
     }
 
-    Consumer<String> progress() {
-        return progress;
-    }
-
-    boolean isConsistent() {
-        return isConsistent;
-    }
-
-    @Nullable
-    BackupKeys keys() {
-        return keys;
-    }
-
-    boolean allowsStale() {
-        return allowsStale;
+    BackupSettings settings() {
+        return settings;
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.operator.restore.BackupVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

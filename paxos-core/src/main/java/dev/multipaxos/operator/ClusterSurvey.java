@@ -52,7 +52,7 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
             return status.leader() == 0 ? 3 : 2;
         }
 
-        long executedSlot() {
+        private long executedSlot() {
             return status == null ? 0 : status.log().executedSlot();
         }
     }

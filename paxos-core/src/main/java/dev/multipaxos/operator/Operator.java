@@ -6,6 +6,18 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.operator.backup.BackupLease;
+import dev.multipaxos.operator.backup.BackupWriter;
+import dev.multipaxos.operator.backup.ContinuousBackup;
+import dev.multipaxos.operator.backup.SnapshotCopy;
+import dev.multipaxos.operator.format.PrivateFiles;
+import dev.multipaxos.operator.remote.AdminClient;
+import dev.multipaxos.operator.remote.ClusterProbe;
+import dev.multipaxos.operator.remote.GroupLister;
+import dev.multipaxos.operator.remote.HostConnections;
+import dev.multipaxos.operator.remote.MemberRoutes;
+import dev.multipaxos.operator.remote.PlacementClient;
+import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -234,7 +246,7 @@ public final class Operator implements AutoCloseable {
      * @return an object whose methods make the changes
      */
     public PlacementChanges placement(List<String> hosts, LongConsumer progress) {
-        return new PlacementChanges(new ClusterProbe(requests.forGroup(null), hosts), progress);
+        return new PlacementChanges(new PlacementClient(new ClusterProbe(requests.forGroup(null), hosts), progress));
     }
 
     /**
@@ -425,7 +437,7 @@ public final class Operator implements AutoCloseable {
         Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
         try (BackupLease lease = new BackupLease(requests)) {
             BackupWriter.Taken taken =
-                    BackupWriter.of(requests, members, options).toFile(unfinished, lease);
+                    BackupWriter.of(requests, members, options.settings()).toFile(unfinished, lease);
             requireAbsent(file);
             PrivateFiles.rename(unfinished, file);
             return taken.result();
@@ -453,7 +465,7 @@ public final class Operator implements AutoCloseable {
      */
     public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
         try (BackupLease lease = new BackupLease(requests)) {
-            return BackupWriter.of(requests, members, options)
+            return BackupWriter.of(requests, members, options.settings())
                     .write(out, null, lease)
                     .result();
         }
@@ -473,7 +485,13 @@ public final class Operator implements AutoCloseable {
     public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> listener)
             throws IOException {
         ContinuousBackup.run(
-                requests, members, directory, backupEvery, BackupOptions.defaults(), listener::accept, true);
+                requests,
+                members,
+                directory,
+                backupEvery,
+                BackupOptions.defaults().settings(),
+                listener::accept,
+                true);
     }
 
     /**
@@ -494,7 +512,7 @@ public final class Operator implements AutoCloseable {
     public void follow(
             Path directory, List<String> members, Duration backupEvery, BackupOptions options, FollowListener listener)
             throws IOException {
-        ContinuousBackup.run(requests, members, directory, backupEvery, options, listener, false);
+        ContinuousBackup.run(requests, members, directory, backupEvery, options.settings(), listener, false);
     }
 
     /**

@@ -2,6 +2,10 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.operator.format.BackupCipher;
+import dev.multipaxos.operator.format.BackupDirectory;
+import dev.multipaxos.operator.format.BackupOutput;
+import dev.multipaxos.operator.format.BackupProgress;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.Commands;

@@ -312,4 +312,9 @@ public record GroupEntry(
                 placements.stream().filter(one -> one.host() != host).toList();
         return new GroupEntry(id, type, name, initialMembers, left, preferred, ending, replicas, moves, change, seed);
     }
+
+    /** {@return whether the group can be restored correctly only if other groups are restored to the same moment} */
+    public boolean needsConsistentCut() {
+        return type.startsWith(RANGES_TYPE_PREFIX);
+    }
 }

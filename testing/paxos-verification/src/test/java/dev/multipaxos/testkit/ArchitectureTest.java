@@ -88,6 +88,8 @@ class ArchitectureTest {
                     "node",
                     "host..",
                     "status"),
+            "dev.multipaxos.operator",
+            List.of("remote", "format", "restore", "backup", ""),
             "dev.multipaxos.wire",
             List.of("proto..", "", "stored", "locks", "catalog", "peer", "client"),
             "dev.multipaxos.storage",
@@ -95,8 +97,18 @@ class ArchitectureTest {
             "dev.multipaxos.transport.netty",
             List.of("io", "tls", "connection", "server", "client.connect", "client", "client.routing", ""));
 
-    /** The exported types that internal packages of the same module may use. */
+    /** The exported types, with their nested types, that internal packages of the same module may use. */
     private static final Set<String> PUBLIC_VALUE_TYPES = Set.of(
+            "dev.multipaxos.operator.BackupKeys",
+            "dev.multipaxos.operator.BackupReport",
+            "dev.multipaxos.operator.BackupResult",
+            "dev.multipaxos.operator.ClusterSurvey",
+            "dev.multipaxos.operator.FollowListener",
+            "dev.multipaxos.operator.FollowStatus",
+            "dev.multipaxos.operator.GroupInfo",
+            "dev.multipaxos.operator.GroupListing",
+            "dev.multipaxos.operator.RestoredGroup",
+            "dev.multipaxos.operator.SurvivingStores",
             "dev.multipaxos.storage.StorageKeys",
             "dev.multipaxos.transport.netty.MemberList",
             "dev.multipaxos.transport.netty.NettyOptions");
@@ -372,7 +384,11 @@ class ArchitectureTest {
     }
 
     private static DescribedPredicate<JavaClass> named(String description, Set<String> names) {
-        return DescribedPredicate.describe(description, type -> names.contains(type.getFullName()));
+        return DescribedPredicate.describe(description, type -> names.contains(topLevelName(type)));
+    }
+
+    private static String topLevelName(JavaClass type) {
+        return type.getBaseComponentType().getFullName().replaceFirst("\\$.*", "");
     }
 
     private static List<String> modules() throws IOException {

@@ -17,13 +17,13 @@ final class BackupMutants {
     static List<Mutant> all() {
         return List.of(
                 operator(
-                                "GroupCursor",
+                                "backup/GroupCursor",
                                 "IDLE_MINORITY_CONFIRMS",
                                 "a backup trusts a single idle replica, instead of a quorum, about where a group's log"
                                         + " ends",
                                 "agreeing >= one.idleQuorum()",
                                 "agreeing >= 1")
-                        .foundBy("operator.GroupCursorTest.a_single_replica_cannot_confirm_the_end_of_the_log"),
+                        .foundBy("operator.backup.GroupCursorTest.a_single_replica_cannot_confirm_the_end_of_the_log"),
                 Mutant.runtime(
                                 "host/backup/PositionReport",
                                 "VOTER_REPORTS_IDLE",
@@ -41,13 +41,13 @@ final class BackupMutants {
                                 "latest.putIfAbsent(")
                         .foundBy("runtime.host.journal.LogTailTest.the_last_vote_in_a_slot_replaces_an_earlier_vote"),
                 operator(
-                                "ConsistentCut",
+                                "backup/ConsistentCut",
                                 "CUT_OF_CHANGING_GROUPS",
                                 "a backup is declared consistent across groups although their logs grew between its"
                                         + " last two rounds of copying",
                                 "after.equals(before)",
                                 "true")
-                        .foundBy("operator.ConsistentCutTest"
+                        .foundBy("operator.backup.ConsistentCutTest"
                                 + ".no_consistent_state_is_found_while_a_log_grows_in_every_round"),
                 Mutant.runtime(
                                 "snapshot/SnapshotExporter",
@@ -58,7 +58,7 @@ final class BackupMutants {
                         .foundBy(
                                 "testkit.BackupLeaseTest.a_consistent_backup_copies_a_busy_group_once_and_then_its_log"),
                 operator(
-                                "BackupScan",
+                                "restore/BackupScan",
                                 "GAP_COUNTS_AS_COMPLETE",
                                 "a point-in-time restore succeeds although the backup lacks part of the log before that"
                                         + " time",
@@ -67,14 +67,14 @@ final class BackupMutants {
                         .foundBy(
                                 "testkit.HostFollowTest.a_backup_that_resumes_after_a_compaction_continues_from_a_snapshot_and_refuses_times_in_the_gap"),
                 operator(
-                                "HostRestore",
+                                "restore/HostRestore",
                                 "DIFFERENT_RESTORES_MIX",
                                 "hosts that were restored from different data form one cluster",
                                 "target.id(fingerprint(restored, catalog, target))",
                                 "target.id(\"\")")
                         .foundBy(RESTORE + "hosts_that_are_restored_from_different_data_belong_to_different_clusters"),
                 operator(
-                                "HostRestore",
+                                "restore/HostRestore",
                                 "CATALOG_BEFORE_GROUPS",
                                 "a host starts from a restore that wrote the catalog but not the groups",
                                 "writeGroups(target, record, catalog, journal);",
@@ -97,7 +97,7 @@ final class BackupMutants {
                                 RESTORE
                                         + "a_group_that_is_restored_into_a_running_cluster_serves_nothing_until_it_has_its_data"),
                 operator(
-                                "HostRestore",
+                                "restore/HostRestore",
                                 "LOST_GROUP_IS_EMPTIED",
                                 "a group without a surviving replica is recovered as an empty group",
                                 "group.report().state() != State.LOST",

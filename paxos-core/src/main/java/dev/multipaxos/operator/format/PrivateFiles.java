@@ -1,0 +1,81 @@
+package dev.multipaxos.operator.format;
+
+import dev.multipaxos.util.OwnerOnly;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Creates files and directories that only their owner can access. Access is restricted only on file systems with POSIX
+ * permissions.
+ */
+public final class PrivateFiles {
+
+    private PrivateFiles() {}
+
+    /** Creates a directory unless it exists. Missing parents get the usual permissions. */
+    public static Path createDirectory(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(parent(directory));
+            OwnerOnly.createDirectories(directory);
+            syncParent(directory);
+        }
+        return directory;
+    }
+
+    /**
+     * Creates a file for writing. An existing file is deleted first, because overwriting the file would keep its old
+     * permissions.
+     */
+    public static FileChannel create(Path file) throws IOException {
+        Files.deleteIfExists(file);
+        return FileChannel.open(
+                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), OwnerOnly.file(file));
+    }
+
+    /** Opens a file for writing, and creates it unless it exists. */
+    public static FileChannel open(Path file) throws IOException {
+        return FileChannel.open(
+                file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), OwnerOnly.file(file));
+    }
+
+    /** Renames a file atomically and durably. */
+    public static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        syncParent(to);
+    }
+
+    /**
+     * Makes the directory entry of a file durable. This is skipped on non-POSIX systems, which cannot open a directory.
+     */
+    public static void syncParent(Path file) throws IOException {
+        if (isPosix(file) && Files.isReadable(parent(file))) {
+            try (FileChannel directory = FileChannel.open(parent(file), StandardOpenOption.READ)) {
+                directory.force(true);
+            }
+        }
+    }
+
+    public static boolean isReadableByOthers(Path file) throws IOException {
+        if (!isPosix(file)) {
+            return false;
+        }
+        Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
+        return permissions.contains(PosixFilePermission.GROUP_READ)
+                || permissions.contains(PosixFilePermission.OTHERS_READ);
+    }
+
+    private static Path parent(Path file) {
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a root has no parent");
+    }
+
+    private static boolean isPosix(Path file) {
+        return file.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+}
