@@ -273,7 +273,7 @@ class StatusTextFormatTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"port ", "members 1,", "zone 1", "cursor 1,2 true a", "replicaSet 1 2,3", "transfer x"})
+    @ValueSource(strings = {"port ", "members 1,", "zone 1", "cursor 1,2 true a", "replicaSet 1 2,3", "transfer 1"})
     void a_malformed_value_is_rejected(String line) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> StatusText.readHost(REQUIRED_FIELDS + "\ngroups 1\n" + line));

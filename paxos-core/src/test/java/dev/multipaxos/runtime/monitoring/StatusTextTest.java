@@ -52,6 +52,7 @@ class StatusTextTest {
         assertThat(StatusText.read(StatusText.write(status)))
                 .usingRecursiveComparison()
                 .isEqualTo(status);
+        assertThat(status.toBuilder().build()).isEqualTo(status);
     }
 
     private static void set(NodeStatusBuilder builder, Method setter, int number)
