@@ -6,8 +6,8 @@ import dev.multipaxos.MembershipChange.Progress;
 import dev.multipaxos.MembershipChange.Stage;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
-import dev.multipaxos.transport.netty.MemberList;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.util.Set;
@@ -66,13 +66,13 @@ final class Change {
                                 : "only the catalog changes the members of a hosted group: use 'members move' or 'members replicas'");
             }
             Operator operator = target.operator();
-            MemberList before = ClusterStatusProbe.listOf(operator.listMembers(cluster.addresses()));
+            ClusterSurvey before = operator.listMembers(cluster.addresses());
             LeaderWatch watch = new LeaderWatch(operator, cluster, before);
             try (PaxosClient<Bytes, Bytes> client = cluster.client(watch.addresses())) {
                 MembershipChange change = begin(client.members().withId(id), changeRequest);
                 output.progress("requested change " + id + "; if this command ends early, retry with --again " + id);
                 Set<Integer> members = follow(change, watch, output);
-                Set<Integer> removed = new TreeSet<>(before.members());
+                Set<Integer> removed = new TreeSet<>(Surveys.ids(before));
                 removed.removeAll(members);
                 printResult(output, id, members, removed);
                 return 0;

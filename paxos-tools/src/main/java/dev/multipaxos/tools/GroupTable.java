@@ -135,10 +135,7 @@ record GroupTable(List<Row> rows, boolean isComplete) {
     /** Requests the listings in parallel. Throws {@link CommandFailed} if no host provides one. */
     static GroupTable of(Operator operator, HostSurvey hosts) {
         Map<Integer, CompletableFuture<GroupListing>> requests = new TreeMap<>();
-        hosts.statuses()
-                .keySet()
-                .forEach(id ->
-                        requests.put(id, operator.listGroups(hosts.catalog().reached(id))));
+        hosts.catalog().responding().forEach(host -> requests.put(host.id(), operator.listGroups(host.reachedAt())));
         List<Integer> newestFirst = hosts.statuses().values().stream()
                 .sorted(Comparator.comparingLong(
                         status -> -status.catalog().log().executedSlot()))
@@ -165,12 +162,9 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             }
         }
         if (newest == null) {
-            hosts.catalog().results().values().stream()
-                    .filter(result -> result.status() == null)
-                    .forEach(result -> failures.append("\n  ")
-                            .append(result.address())
-                            .append(": ")
-                            .append(result.error()));
+            hosts.catalog().members().stream()
+                    .filter(host -> host.status() == null)
+                    .forEach(host -> failures.append("\n  " + host.reachedAt() + ": " + host.failure()));
             throw new CommandFailed(CommandFailed.UNAVAILABLE, "no host listed its groups:" + failures);
         }
         List<Integer> full = hosts.statuses().values().stream()

@@ -1,8 +1,11 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.HostStatus;
+import dev.multipaxos.operator.ClusterSurvey;
+import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.operator.Operator;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -16,32 +19,31 @@ import java.util.concurrent.CompletionException;
  * @param catalog the status of each host as a member of the catalog
  * @param statuses the status of each responding host, by id
  */
-record HostSurvey(ClusterStatusProbe catalog, SortedMap<Integer, HostStatus> statuses) {
+record HostSurvey(ClusterSurvey catalog, SortedMap<Integer, HostStatus> statuses) {
 
     static HostSurvey of(Operator operator, List<String> addresses) throws IOException {
-        ClusterStatusProbe catalog = ClusterStatusProbe.of(operator.survey(addresses, id -> true));
+        ClusterSurvey catalog = operator.survey(addresses, id -> true);
         Map<Integer, CompletableFuture<HostStatus>> requests = new TreeMap<>();
-        catalog.results().forEach((id, result) -> {
-            if (result.status() != null) {
-                requests.put(id, operator.hostStatus(result.address()));
-            }
-        });
-        SortedMap<Integer, ClusterStatusProbe.Result> results = new TreeMap<>(catalog.results());
+        catalog.responding().forEach(host -> requests.put(host.id(), operator.hostStatus(host.reachedAt())));
+        List<Entry> hosts = new ArrayList<>(catalog.members());
         SortedMap<Integer, HostStatus> statuses = new TreeMap<>();
         requests.forEach((id, request) -> {
-            String address = catalog.result(id).address();
             try {
                 statuses.put(id, request.join());
             } catch (CompletionException e) {
-                results.put(id, new ClusterStatusProbe.Result(address, null, Cluster.failureReason(address, e)));
+                Entry host = Surveys.member(catalog, id);
+                String failure = Cluster.failureReason(host.reachedAt(), e);
+                hosts.set(
+                        hosts.indexOf(host),
+                        new Entry(id, host.address(), host.reachedAt(), host.isWitness(), null, failure));
             }
         });
-        return new HostSurvey(new ClusterStatusProbe(catalog.list(), results), statuses);
+        return new HostSurvey(new ClusterSurvey(hosts, catalog.leader(), catalog.settled()), statuses);
     }
 
     /** {@return whether the catalog is healthy, every host is ready, and no host reports a problem with its groups} */
     boolean isHealthy() {
-        return catalog.isHealthy()
+        return Surveys.isHealthy(catalog)
                 && statuses.values().stream()
                         .allMatch(status -> status.health().isReady()
                                 && status.affected().isEmpty()

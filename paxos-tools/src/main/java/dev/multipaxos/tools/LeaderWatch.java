@@ -1,8 +1,8 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
-import dev.multipaxos.transport.netty.MemberList;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,11 +15,18 @@ final class LeaderWatch {
     private final Set<String> addresses;
     private long seenNanos = System.nanoTime();
 
-    LeaderWatch(Operator operator, Cluster cluster, MemberList members) {
+    LeaderWatch(Operator operator, Cluster cluster, ClusterSurvey members) {
         this.operator = operator;
         this.cluster = cluster;
         this.addresses = new LinkedHashSet<>(cluster.addresses());
-        this.addresses.addAll(members.addresses().values());
+        addAddresses(members);
+    }
+
+    private void addAddresses(ClusterSurvey survey) {
+        survey.members().stream()
+                .map(ClusterSurvey.Entry::address)
+                .filter(address -> !address.isEmpty())
+                .forEach(addresses::add);
     }
 
     /** {@return the addresses that the user specified, and the addresses of all members seen so far} */
@@ -31,8 +38,8 @@ final class LeaderWatch {
     void check() throws IOException {
         String why = "no member knows a leader";
         try {
-            MemberList members = ClusterStatusProbe.listOf(operator.listMembers(addresses()));
-            addresses.addAll(members.addresses().values());
+            ClusterSurvey members = operator.listMembers(addresses());
+            addAddresses(members);
             if (members.leader() != 0) {
                 seenNanos = System.nanoTime();
                 return;

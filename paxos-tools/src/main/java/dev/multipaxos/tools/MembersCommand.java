@@ -1,7 +1,7 @@
 package dev.multipaxos.tools;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import dev.multipaxos.transport.netty.MemberList;
+import dev.multipaxos.operator.ClusterSurvey;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -53,18 +53,18 @@ final class MembersCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        return cluster.onTarget(target ->
-                print(target, ClusterStatusProbe.listOf(target.operator().listMembers(cluster.addresses()))));
+        return cluster.onTarget(target -> print(target, target.operator().listMembers(cluster.addresses())));
     }
 
-    private int print(Target target, MemberList list) throws IOException {
+    private int print(Target target, ClusterSurvey list) throws IOException {
         if (output.isJson()) {
             output.json(json -> write(json, target, list));
             return 0;
         }
-        for (int member : list.members()) {
-            output.line(target.id(member) + "  " + list.addresses().getOrDefault(member, "address not known")
-                    + (member == list.leader() ? "  leads" : ""));
+        for (ClusterSurvey.Entry member : list.members()) {
+            output.line(target.id(member.id()) + "  "
+                    + (member.address().isEmpty() ? "address not known" : member.address())
+                    + (member.id() == list.leader() ? "  leads" : ""));
         }
         if (list.leader() == 0) {
             output.line("no responding member knows a leader, so this list may be out of date");
@@ -75,15 +75,14 @@ final class MembersCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static void write(JsonGenerator json, Target target, MemberList list) throws IOException {
+    private static void write(JsonGenerator json, Target target, ClusterSurvey list) throws IOException {
         json.writeStartObject();
         json.writeArrayFieldStart("members");
-        for (int member : list.members()) {
+        for (ClusterSurvey.Entry member : list.members()) {
             json.writeStartObject();
-            json.writeNumberField("id", target.id(member));
-            String address = list.addresses().get(member);
-            if (address != null) {
-                json.writeStringField("address", address);
+            json.writeNumberField("id", target.id(member.id()));
+            if (!member.address().isEmpty()) {
+                json.writeStringField("address", member.address());
             }
             json.writeEndObject();
         }

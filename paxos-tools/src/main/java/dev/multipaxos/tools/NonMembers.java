@@ -1,6 +1,7 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,15 +55,16 @@ final class NonMembers {
     }
 
     /** {@return the nodes at the given addresses, and at those of absent members, that are not among the members} */
-    List<Node> besides(Map<Integer, ClusterStatusProbe.Result> members) {
-        Stream<Optional<Node>> replacements = members.values().stream()
-                .filter(member -> !requests.containsKey(member.address()))
-                .map(member -> waiting(member.address(), member.error()));
+    List<Node> besides(List<ClusterSurvey.Entry> members) {
+        Stream<Optional<Node>> replacements = members.stream()
+                .filter(member -> !requests.containsKey(member.reachedAt()))
+                .map(member -> waiting(member.reachedAt(), member.failure()));
         requests.values()
                 .forEach(request -> request.completeOnTimeout(Optional.empty(), GRACE_MILLIS, TimeUnit.MILLISECONDS));
         return Stream.concat(requests.values().stream().map(CompletableFuture::join), replacements)
                 .flatMap(Optional::stream)
-                .filter(node -> !members.containsKey(node.status().node()))
+                .filter(node -> members.stream()
+                        .noneMatch(member -> member.id() == node.status().node()))
                 .toList();
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StoreStatus;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.io.IOException;
@@ -48,34 +49,31 @@ final class RotateKeysCommand implements Callable<Integer> {
         return cluster.onTarget(target -> {
             target.requireNoGroup("rotate-keys");
             Operator operator = target.operator();
-            ClusterStatusProbe clusterStatusProbe =
-                    ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true));
-            members.forEach(clusterStatusProbe::reached); // Fail before any member has started its rotation.
-            for (int member : members) {
-                NodeStatus status =
-                        Objects.requireNonNull(clusterStatusProbe.result(member).status());
-                print(
-                        member,
-                        rotate(operator, clusterStatusProbe, member),
-                        status.storage().stores());
+            ClusterSurvey survey = operator.survey(cluster.addresses(), id -> true);
+            // Fail before any member has started its rotation.
+            members.forEach(id -> Surveys.reached(Surveys.member(survey, id)));
+            for (int id : members) {
+                ClusterSurvey.Entry member = Surveys.member(survey, id);
+                NodeStatus status = Objects.requireNonNull(member.status());
+                print(id, rotate(operator, survey, member), status.storage().stores());
             }
             return 0;
         });
     }
 
-    private static EncryptionStatus rotate(Operator operator, ClusterStatusProbe clusterStatusProbe, int member) {
-        String address = clusterStatusProbe.reached(member);
-        NodeStatus status = clusterStatusProbe.result(member).status();
+    private static EncryptionStatus rotate(Operator operator, ClusterSurvey survey, ClusterSurvey.Entry member) {
+        String address = member.reachedAt();
+        NodeStatus status = member.status();
         CompletableFuture<EncryptionStatus> rotation = operator.finishKeyRotation(address);
         try {
             if (status != null && status.membership().isWitness()) {
-                supplySnapshots(operator, clusterStatusProbe, address, rotation);
+                supplySnapshots(operator, survey, address, rotation);
             }
             return rotation.join();
         } catch (CompletionException e) {
             throw new CommandFailed(
                     CommandFailed.FAILED,
-                    "member " + member + " has not finished the key rotation, so keep its old keys: "
+                    "member " + member.id() + " has not finished the key rotation, so keep its old keys: "
                             + Cluster.failureReason(address, e));
         }
     }
@@ -86,11 +84,12 @@ final class RotateKeysCommand implements Callable<Integer> {
      * covers that journal.
      */
     private static void supplySnapshots(
-            Operator operator, ClusterStatusProbe clusterStatusProbe, String witness, CompletableFuture<?> rotation) {
+            Operator operator, ClusterSurvey survey, String witness, CompletableFuture<?> rotation) {
         for (long millis = FIRST_WAIT_MILLIS; !endsWithin(rotation, millis); millis *= 2) {
             int leader = operator.status(witness).join().leader();
             if (leader != 0) {
-                operator.snapshot(clusterStatusProbe.reached(leader)).join();
+                operator.snapshot(Surveys.reached(Surveys.member(survey, leader)))
+                        .join();
             }
         }
     }

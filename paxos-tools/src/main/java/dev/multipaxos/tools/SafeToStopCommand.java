@@ -2,6 +2,7 @@ package dev.multipaxos.tools;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.StopSafety;
+import dev.multipaxos.operator.ClusterSurvey;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,7 @@ final class SafeToStopCommand implements Callable<Integer> {
                                 .filter(status -> running.test(status.host()))
                                 .toList()));
             }
-            ClusterStatusProbe nodes = ClusterStatusProbe.of(target.operator().survey(cluster.addresses(), id -> true));
+            ClusterSurvey nodes = target.operator().survey(cluster.addresses(), id -> true);
             return report(nodes, ruleOfNodes(nodes));
         });
     }
@@ -68,23 +69,23 @@ final class SafeToStopCommand implements Callable<Integer> {
         StopSafety evaluate(IntPredicate running);
     }
 
-    static Rule ruleOfNodes(ClusterStatusProbe nodes) {
-        return running -> StopSafety.of(nodes.statuses().stream()
+    static Rule ruleOfNodes(ClusterSurvey nodes) {
+        return running -> StopSafety.of(Surveys.statuses(nodes).stream()
                 .filter(status -> running.test(status.node()))
                 .toList());
     }
 
-    private int report(ClusterStatusProbe clusterStatusProbe, Rule rule) throws IOException {
+    private int report(ClusterSurvey survey, Rule rule) throws IOException {
         Set<Integer> stopped = new TreeSet<>(members);
-        stopped.forEach(clusterStatusProbe::result); // This fails if an id does not belong to a member.
+        stopped.forEach(id -> Surveys.member(survey, id)); // This fails if an id does not belong to a member.
         StopSafety now = rule.evaluate(id -> true);
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
-        clusterStatusProbe.results().forEach((id, result) -> {
-            if (result.status() == null) {
-                unavailable.put(id, "it does not respond: " + result.error());
+        for (ClusterSurvey.Entry member : survey.members()) {
+            if (member.status() == null) {
+                unavailable.put(member.id(), "it does not respond: " + member.failure());
             }
-        });
-        Map<Integer, String> unsafe = unsafe(clusterStatusProbe, rule, stopped);
+        }
+        Map<Integer, String> unsafe = unsafe(survey, rule, stopped);
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -95,10 +96,7 @@ final class SafeToStopCommand implements Callable<Integer> {
             });
         } else {
             output.line((unsafe.isEmpty() ? "safe to stop " : "NOT SAFE to stop ")
-                    + (stopped.isEmpty()
-                            ? "one more of the members "
-                                    + clusterStatusProbe.list().members()
-                            : stopped));
+                    + (stopped.isEmpty() ? "one more of the members " + Surveys.ids(survey) : stopped));
             unsafe.forEach((id, why) -> output.line("   " + id + " must not be stopped: " + why));
             unavailable.forEach((id, why) -> output.line("   " + id + " is unavailable: " + why));
         }
@@ -109,9 +107,9 @@ final class SafeToStopCommand implements Callable<Integer> {
      * {@return the members that must not be stopped, with the reasons} Each member is evaluated on the assumption that
      * all other members in {@code stopped} have already stopped.
      */
-    static Map<Integer, String> unsafe(ClusterStatusProbe clusterStatusProbe, Rule rule, Set<Integer> stopped) {
+    static Map<Integer, String> unsafe(ClusterSurvey survey, Rule rule, Set<Integer> stopped) {
         Map<Integer, String> unsafe = new TreeMap<>();
-        for (int id : stopped.isEmpty() ? clusterStatusProbe.list().members() : stopped) {
+        for (int id : stopped.isEmpty() ? Surveys.ids(survey) : stopped) {
             StopSafety safety = rule.evaluate(other -> other == id || !stopped.contains(other));
             if (!safety.isSafeToStop(id)) {
                 unsafe.put(id, safety.unsafe().getOrDefault(id, "no member's status confirms the current membership"));

@@ -1,6 +1,7 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
@@ -55,38 +56,39 @@ final class SnapshotCommand implements Callable<Integer> {
                 throw new CommandFailed(
                         CommandFailed.USAGE, "specify the ids of the members, for example 'snapshot 1,2'");
             }
-            ClusterStatusProbe survey = ClusterStatusProbe.of(target.operator()
-                    .survey(cluster.addresses(), id -> members.isEmpty() || members.contains(target.id(id))));
-            List<Integer> selected = members.isEmpty()
-                    ? survey.list().members().stream()
-                            .filter(member -> !isWitness(survey.result(member)))
+            ClusterSurvey survey = target.operator()
+                    .survey(cluster.addresses(), id -> members.isEmpty() || members.contains(target.id(id)));
+            List<ClusterSurvey.Entry> selected = members.isEmpty()
+                    ? survey.members().stream()
+                            .filter(member -> !isWitness(member))
                             .toList()
-                    : members.stream().map(id -> survey.member(target, id)).toList();
-            selected.forEach(survey::reached); // Check all members before taking any snapshot.
-            for (int member : selected) {
-                if (target.isHosts() && isWitness(survey.result(member))) {
+                    : members.stream()
+                            .map(id -> Surveys.member(survey, target, id))
+                            .toList();
+            selected.forEach(Surveys::reached); // Check all members before taking any snapshot.
+            for (ClusterSurvey.Entry member : selected) {
+                if (target.isHosts() && isWitness(member)) {
                     throw new CommandFailed(
                             CommandFailed.FAILED,
-                            target.name(member)
+                            target.name(member.id())
                                     + " is a witness, which has no state to take a snapshot of. It fetches the snapshots of the leaders when it needs them");
                 }
             }
             boolean isComplete = true;
-            for (int member : selected) {
-                String address = survey.reached(member);
-                long slot = take(target, member, address);
+            for (ClusterSurvey.Entry member : selected) {
+                long slot = take(target, member.id(), member.reachedAt());
                 if (target.isWholeHostCluster()) {
-                    isComplete &= takeForAllGroups(target.operator(), member, address, slot);
+                    isComplete &= takeForAllGroups(target.operator(), member.id(), member.reachedAt(), slot);
                 } else {
-                    printResult(target, member, slot);
+                    printResult(target, member.id(), slot);
                 }
             }
             return isComplete ? 0 : CommandFailed.FAILED;
         });
     }
 
-    private static boolean isWitness(ClusterStatusProbe.Result result) {
-        NodeStatus status = result.status();
+    private static boolean isWitness(ClusterSurvey.Entry member) {
+        NodeStatus status = member.status();
         return status != null && status.membership().isWitness();
     }
 

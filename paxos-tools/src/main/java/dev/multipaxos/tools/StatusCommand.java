@@ -8,6 +8,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.Slowdown;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.runtime.status.Verdict;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -79,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
 
     /** Prints the verdict if no member responds. {@return whether nodes are waiting for their cluster} */
     private boolean showWaiting(Cluster cluster, Operator operator, NonMembers others) throws IOException {
-        List<NonMembers.Node> waiting = others.besides(Map.of());
+        List<NonMembers.Node> waiting = others.besides(List.of());
         String name = waiting.isEmpty() ? "" : cluster.nameAt(waiting.get(0).address());
         StatusPrinter printer = new StatusPrinter(output, new Target(operator, false, null), details);
         printer.addNonMembers(waiting);
@@ -99,27 +100,24 @@ final class StatusCommand implements Callable<Integer> {
         }
         return target.isWholeHostCluster()
                 ? showHosts(target, HostSurvey.of(target.operator(), cluster.addresses()), others)
-                : showMembers(
-                        target,
-                        ClusterStatusProbe.of(target.operator().survey(cluster.addresses(), id -> true)),
-                        others);
+                : showMembers(target, target.operator().survey(cluster.addresses(), id -> true), others);
     }
 
-    private boolean showMembers(Target target, ClusterStatusProbe listed, NonMembers others) throws IOException {
-        ClusterStatusProbe members =
-                target.isHosts() ? listed : listed.withRebuilding(() -> others.besides(listed.results()));
+    private boolean showMembers(Target target, ClusterSurvey listed, NonMembers others) throws IOException {
+        ClusterSurvey survey =
+                target.isHosts() ? listed : Surveys.withRebuilding(listed, () -> others.besides(listed.members()));
         if (output.isJson()) {
-            output.json(json -> write(json, target.group(), target::id, members));
-            return members.isHealthy();
+            output.json(json -> write(json, target.group(), target::id, survey));
+            return Surveys.isHealthy(survey);
         }
         Verdict verdict = target.isHosts()
-                ? Verdict.ofGroup(members.statuses(), target::id)
-                : Verdict.ofNodes(members.statuses());
+                ? Verdict.ofGroup(Surveys.statuses(survey), target::id)
+                : Verdict.ofNodes(Surveys.statuses(survey));
         StatusPrinter printer = new StatusPrinter(output, target, details);
-        printer.addMembers(verdict, members, Map.of());
-        printer.addNonMembers(target.isHosts() ? List.of() : others.besides(members.results()));
+        printer.addMembers(verdict, survey, Surveys.ids(listed), Map.of());
+        printer.addNonMembers(target.isHosts() ? List.of() : others.besides(survey.members()));
         printer.print(verdict);
-        return members.isHealthy();
+        return Surveys.isHealthy(survey);
     }
 
     private boolean showHosts(Target target, HostSurvey hosts, NonMembers others) throws IOException {
@@ -138,8 +136,8 @@ final class StatusCommand implements Callable<Integer> {
         }
         Verdict verdict = Verdict.ofHosts(hosts.statuses().values());
         StatusPrinter printer = new StatusPrinter(output, target, details);
-        printer.addMembers(verdict, hosts.catalog(), hosts.statuses());
-        printer.addNonMembers(others.besides(hosts.catalog().results()));
+        printer.addMembers(verdict, hosts.catalog(), Surveys.ids(hosts.catalog()), hosts.statuses());
+        printer.addNonMembers(others.besides(hosts.catalog().members()));
         printer.print(verdict);
         if (!unhealthy.isEmpty()) {
             printer.printSection(List.of("Groups with problems: " + unhealthy.size()));
@@ -182,14 +180,14 @@ final class StatusCommand implements Callable<Integer> {
      * Writes the status of standalone nodes or of one group. {@code ids} maps member ids to the ids that users know,
      * which for a group are host ids.
      */
-    static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterStatusProbe members)
+    static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterSurvey survey)
             throws IOException {
         json.writeStartObject();
         if (group != null) {
             json.writeStringField("group", group);
         }
-        writeMembers(json, ids, members, Map.of());
-        json.writeBooleanField("whole", members.isHealthy());
+        writeMembers(json, ids, survey, Map.of());
+        json.writeBooleanField("whole", Surveys.isHealthy(survey));
         json.writeEndObject();
     }
 
@@ -202,19 +200,18 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static void writeMembers(
-            JsonGenerator json, IntUnaryOperator ids, ClusterStatusProbe members, Map<Integer, HostStatus> hosts)
+            JsonGenerator json, IntUnaryOperator ids, ClusterSurvey survey, Map<Integer, HostStatus> hosts)
             throws IOException {
         json.writeArrayFieldStart("members");
-        for (Map.Entry<Integer, ClusterStatusProbe.Result> each :
-                members.results().entrySet()) {
+        for (ClusterSurvey.Entry member : survey.members()) {
             json.writeStartObject();
-            json.writeNumberField("id", ids.applyAsInt(each.getKey()));
-            json.writeStringField("address", each.getValue().address());
-            NodeStatus status = each.getValue().status();
-            HostStatus host = hosts.get(each.getKey());
+            json.writeNumberField("id", ids.applyAsInt(member.id()));
+            json.writeStringField("address", member.reachedAt());
+            NodeStatus status = member.status();
+            HostStatus host = hosts.get(member.id());
             json.writeBooleanField("answers", status != null);
             if (status == null) {
-                json.writeStringField("trouble", each.getValue().error());
+                json.writeStringField("trouble", member.failure());
             } else {
                 write(json, ids, status, host == null ? status.health() : host.health());
             }
@@ -229,8 +226,8 @@ final class StatusCommand implements Callable<Integer> {
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", ids.applyAsInt(members.list().leader()));
-        json.writeBooleanField("settled", members.list().settled());
+        json.writeNumberField("leader", ids.applyAsInt(survey.leader()));
+        json.writeBooleanField("settled", survey.settled());
     }
 
     private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus status, NodeHealth health)

@@ -5,6 +5,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.runtime.status.MemberState;
 import dev.multipaxos.runtime.status.Verdict;
 import dev.multipaxos.wire.PeerText;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the text of {@code paxos status}: the verdict, a table of the members, and then the notes on each member. */
@@ -59,22 +59,28 @@ final class StatusPrinter {
         }
     }
 
-    /** Adds the members. {@code hosts} has the statuses of the whole hosts, if the members are hosts. */
-    void addMembers(Verdict verdict, ClusterStatusProbe members, Map<Integer, HostStatus> hosts) {
-        members.results().forEach((member, result) -> {
-            MemberState state = verdict.states().getOrDefault(member, MemberState.UNKNOWN);
-            NodeStatus status = result.status();
-            String zone = members.statuses().stream()
-                    .map(any -> any.membership().zones().getOrDefault(member, ""))
+    /**
+     * Adds the members.
+     *
+     * @param membership the ids that each member is expected to reach
+     * @param hosts the statuses of the whole hosts, if the members are hosts
+     */
+    void addMembers(Verdict verdict, ClusterSurvey survey, List<Integer> membership, Map<Integer, HostStatus> hosts) {
+        for (ClusterSurvey.Entry member : survey.members()) {
+            int id = member.id();
+            MemberState state = verdict.states().getOrDefault(id, MemberState.UNKNOWN);
+            NodeStatus status = member.status();
+            String zone = Surveys.statuses(survey).stream()
+                    .map(any -> any.membership().zones().getOrDefault(id, ""))
                     .reduce("", (first, next) -> first.isEmpty() ? next : first);
             if (status == null) {
-                table.add(target.id(member), result.address(), state, zone);
-                notes.add(target.name(member) + ": does not respond: " + result.error());
+                table.add(target.id(id), member.reachedAt(), state, zone);
+                notes.add(target.name(id) + ": does not respond: " + member.failure());
             } else {
-                addRow(result.address(), state, zone, role(status), status, hosts.get(member));
-                addNotes(target.name(member), status, hosts.get(member), members.unreached(status));
+                addRow(member.reachedAt(), state, zone, role(status), status, hosts.get(id));
+                addNotes(target.name(id), status, hosts.get(id), Surveys.unreached(membership, status));
             }
-        });
+        }
     }
 
     void addNonMembers(List<NonMembers.Node> nodes) {
@@ -88,7 +94,7 @@ final class StatusPrinter {
                 String role = status.membership().isSettled() ? "learner" : "non-member";
                 addRow(node.address(), state, "", role, status, null);
             }
-            addNotes(node.address(), status, null, Set.of());
+            addNotes(node.address(), status, null, List.of());
         }
     }
 
@@ -123,7 +129,7 @@ final class StatusPrinter {
                 : status.role().name().toLowerCase(Locale.ROOT);
     }
 
-    private void addNotes(String name, NodeStatus status, @Nullable HostStatus host, Set<Integer> unreached) {
+    private void addNotes(String name, NodeStatus status, @Nullable HostStatus host, List<Integer> unreached) {
         NodeHealth health = host == null ? status.health() : host.health();
         for (Problem problem : health.problems()) {
             notes.add(name + ": " + problem.reason() + ": " + problem);

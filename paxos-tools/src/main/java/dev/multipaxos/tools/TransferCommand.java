@@ -92,8 +92,7 @@ final class TransferCommand implements Callable<Integer> {
     private int transfer(Cluster cluster, Target target) throws IOException {
         if (target.isHosts() && member != 0) {
             ClusterSurvey survey = target.operator().listMembers(cluster.addresses());
-            int chosen = ClusterStatusProbe.of(survey).member(target, member);
-            if (survey.members().stream().anyMatch(entry -> entry.id() == chosen && entry.isWitness())) {
+            if (Surveys.member(survey, target, member).isWitness()) {
                 throw new CommandFailed(CommandFailed.FAILED, "host " + member + " is a witness, which cannot lead");
             }
         }
@@ -124,8 +123,8 @@ final class TransferCommand implements Callable<Integer> {
         target.requireHosts("--from");
         target.requireNoGroup("--from");
         Operator operator = target.operator();
-        ClusterStatusProbe hosts = ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> id == host));
-        String address = hosts.reached(host);
+        ClusterSurvey hosts = operator.survey(cluster.addresses(), id -> id == host);
+        String address = Surveys.reached(Surveys.member(hosts, host));
         operator.drain(address, drained).join();
         HostStatus status = operator.hostStatus(address).join();
         String catalogProblem = "";

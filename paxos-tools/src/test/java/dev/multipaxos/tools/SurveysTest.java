@@ -7,19 +7,16 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.NodeStatusBuilder;
-import dev.multipaxos.tools.ClusterStatusProbe.Result;
-import dev.multipaxos.transport.netty.MemberList;
+import dev.multipaxos.operator.ClusterSurvey;
+import dev.multipaxos.operator.ClusterSurvey.Entry;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the responses of the members are combined into a cluster status. */
-class ClusterStatusProbeTest {
+class SurveysTest {
 
     private static NodeStatusBuilder follower(int node, Integer... connected) {
         return NodeStatus.builder()
@@ -34,36 +31,40 @@ class ClusterStatusProbeTest {
                 .connected(List.of(connected));
     }
 
-    private static ClusterStatusProbe of(Result one, Result two) {
-        MemberList list = new MemberList(Set.of(1, 2), Map.of(1, "db1:7001", 2, "db2:7001"), 1, true);
-        return new ClusterStatusProbe(list, new TreeMap<>(Map.of(1, one, 2, two)));
+    private static Entry responding(int id, NodeStatusBuilder status) {
+        return new Entry(id, "db" + id + ":7000", "db" + id + ":7001", false, status.build(), "");
     }
 
-    private static ClusterStatusProbe of(NodeStatusBuilder one, NodeStatusBuilder two) {
-        return of(new Result("db1:7001", one.build(), ""), new Result("db2:7001", two.build(), ""));
+    private static Entry silent(int id, String failure) {
+        return new Entry(id, "db" + id + ":7000", "db" + id + ":7001", false, null, failure);
+    }
+
+    private static ClusterSurvey of(Entry one, Entry two) {
+        return new ClusterSurvey(List.of(one, two), 1, true);
+    }
+
+    private static boolean isHealthy(NodeStatusBuilder one, NodeStatusBuilder two) {
+        return Surveys.isHealthy(of(responding(1, one), responding(2, two)));
     }
 
     @Test
     void a_cluster_is_healthy_when_each_member_is_ready_and_reaches_all_others() {
-        assertThat(of(follower(1, 2), follower(2, 1)).isHealthy()).isTrue();
-        assertThat(of(follower(1, 2), follower(2)).isHealthy())
+        assertThat(isHealthy(follower(1, 2), follower(2, 1))).isTrue();
+        assertThat(isHealthy(follower(1, 2), follower(2)))
                 .as("node 2 does not reach node 1")
                 .isFalse();
-        assertThat(of(follower(1, 2), follower(2, 1).rebuilding(true)).isHealthy())
-                .isFalse();
-        assertThat(of(follower(1, 2), follower(2, 1).leader(0)).isHealthy()).isFalse();
-        assertThat(of(new Result("db1:7001", follower(1, 2).build(), ""), new Result("db2:7001", null, "no"))
-                        .isHealthy())
+        assertThat(isHealthy(follower(1, 2), follower(2, 1).rebuilding(true))).isFalse();
+        assertThat(isHealthy(follower(1, 2), follower(2, 1).leader(0))).isFalse();
+        assertThat(Surveys.isHealthy(of(responding(1, follower(1, 2)), silent(2, "no"))))
                 .isFalse();
     }
 
     @Test
     void the_json_status_keeps_its_field_names() throws IOException {
-        ClusterStatusProbe clusterStatusProbe =
-                of(new Result("db1:7001", follower(1, 2).build(), ""), new Result("db2:7001", null, "it \"sleeps\""));
+        ClusterSurvey survey = of(responding(1, follower(1, 2)), silent(2, "it \"sleeps\""));
         StringWriter out = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
-            StatusCommand.write(json, null, id -> id, clusterStatusProbe);
+            StatusCommand.write(json, null, id -> id, survey);
         }
         String expected = """
                 {"members":[\
@@ -84,14 +85,14 @@ class ClusterStatusProbeTest {
         List<NonMembers.Node> others = List.of(
                 new NonMembers.Node("c:1", lost.node(3).build()),
                 new NonMembers.Node("d:1", NodeStatus.builder().node(4).build()));
-        Result down = new Result("a:1", null, "the request timed out");
+        Entry down = silent(1, "the request timed out");
 
-        ClusterStatusProbe found =
-                of(down, new Result("b:1", lost.node(2).build(), "")).withRebuilding(() -> others);
-        assertThat(found.results()).containsOnlyKeys(1, 2, 3);
-        assertThat(found.isHealthy()).isFalse();
+        ClusterSurvey found = Surveys.withRebuilding(of(down, responding(2, lost.node(2))), () -> others);
+        assertThat(Surveys.ids(found)).containsExactly(1, 2, 3);
+        assertThat(Surveys.isHealthy(found)).isFalse();
 
-        Result intact = new Result("b:1", NodeStatus.builder().node(2).build(), "");
-        assertThat(of(down, intact).withRebuilding(() -> others).results()).containsOnlyKeys(1, 2);
+        Entry intact = responding(2, NodeStatus.builder().node(2));
+        assertThat(Surveys.ids(Surveys.withRebuilding(of(down, intact), () -> others)))
+                .containsExactly(1, 2);
     }
 }
