@@ -47,27 +47,28 @@ public final class Forwarder {
     private boolean isFrameUrgent;
     private long lastId;
 
-    public record Parts(
+    /**
+     * Creates a forwarder. Frame ids start after {@code firstId}, and must differ from the frame ids that this node
+     * used before a restart.
+     */
+    public Forwarder(
+            int node,
+            int frameBytes,
             Outbox outbox,
             Batcher batcher,
             RequestBudget requestBudget,
             CommandCheck check,
             CommandAdmission<?> admission,
-            Execution<?, ?> execution) {}
-
-    /**
-     * Creates a forwarder. Frame ids start after {@code firstId}, and must differ from the frame ids that this node
-     * used before a restart.
-     */
-    public Forwarder(int node, int frameBytes, Parts parts, long firstId) {
+            Execution<?, ?> execution,
+            long firstId) {
         this.node = node;
         this.frameBytes = frameBytes;
-        this.outbox = parts.outbox();
-        this.batcher = parts.batcher();
-        this.requestBudget = parts.requestBudget();
-        this.check = parts.check();
-        this.admission = parts.admission();
-        this.execution = parts.execution();
+        this.outbox = outbox;
+        this.batcher = batcher;
+        this.requestBudget = requestBudget;
+        this.check = check;
+        this.admission = admission;
+        this.execution = execution;
         this.lastId = firstId;
     }
 

@@ -4,53 +4,34 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Input;
-import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
-import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
-import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
-import dev.multipaxos.runtime.divergence.DivergenceDetector;
-import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ExecutionEvents;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
-import dev.multipaxos.runtime.feed.LogBackfill;
 import dev.multipaxos.runtime.journal.JournalEvents;
-import dev.multipaxos.runtime.journal.JournalQueue;
-import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.leadership.FastFailover;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
-import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.membership.MemberChanges;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.BootstrapBarrier;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerEvents;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.SnapshotEvents;
 import dev.multipaxos.runtime.snapshot.Snapshots;
-import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -60,61 +41,27 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
 public final class EventDispatcher implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
 
-    record Parts(
-            Replica replica,
-            Driver driver,
-            JournalQueue storage,
-            Applier apply,
-            LogReader reader,
-            Outbox outbox,
-            Handshake handshake,
-            AddressBook addresses,
-            BootstrapBarrier bootstrapBarrier,
-            Batcher batcher,
-            PendingProposals proposals,
-            PendingReads reads,
-            LeaderCalls leaderCalls,
-            ServiceRequestHandler serviceRequests,
-            ClientService clients,
-            Snapshots snapshots,
-            TransferJob transfers,
-            LogBackfill backfill,
-            DivergenceDetector divergenceDetector,
-            FastFailover failover,
-            @Nullable SlowdownDetector slowdowns,
-            NodeListener listener) {}
-
     private static final Logger LOG = NodeLog.of(EventDispatcher.class);
 
     private final int self;
-    private final Parts parts;
+    private final LoopParts parts;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
     private final PeerMessageDispatcher frames;
-    private final MemberChanges changes;
     private final TurnClock clock;
 
-    EventDispatcher(
-            int self,
-            Parts parts,
-            Leadership leadership,
-            AdmissionControl admissionControl,
-            PeerMessageDispatcher frames,
-            MemberChanges changes,
-            TurnClock clock) {
+    EventDispatcher(int self, LoopParts parts, PeerMessageDispatcher frames) {
         this.self = self;
         this.parts = parts;
-        this.leadership = leadership;
-        this.admissionControl = admissionControl;
+        this.leadership = parts.leadership();
+        this.admissionControl = parts.admissionControl();
         this.frames = frames;
-        this.changes = changes;
-        this.clock = clock;
+        this.clock = parts.clock();
     }
 
     // ---- calls
@@ -171,12 +118,12 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onClientReply(ClientOutcomes.ClientReply reply) {
-        parts.outbox().sendToClient(reply.connection(), reply.head(), reply.body());
+        parts.network().outbox().sendToClient(reply.connection(), reply.head(), reply.body());
     }
 
     @Override
     public void onClientLost(ClientOutcomes.ClientLost client) {
-        parts.outbox().closeClient(client.connection());
+        parts.network().outbox().closeClient(client.connection());
     }
 
     // ---- the network
@@ -206,11 +153,11 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onHandshakeCompleted(PeerGate.HandshakeCompleted member) {
         Hello.Member hello = member.hello();
-        PeerStorageRecord record = parts.handshake().recordToPersist(hello.from());
+        PeerStorageRecord record = parts.network().handshake().recordToPersist(hello.from());
         if (record != null) {
             parts.storage().noteNow(record, parts.replica().promised());
         }
-        parts.addresses().learnFromHandshake(hello.contact());
+        parts.network().addresses().learnFromHandshake(hello.contact());
         if (parts.bootstrapBarrier().isDone()) {
             parts.driver().handle(new Input.Met(hello.from(), hello.storageId()));
         }
@@ -218,12 +165,12 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onContacts(List<Contact> contacts) {
-        parts.addresses().learnAll(contacts);
+        parts.network().addresses().learnAll(contacts);
     }
 
     @Override
     public void onMembersWanted(ChangeCall call) {
-        changes.add(call);
+        parts.changes().add(call);
     }
 
     /**
@@ -253,22 +200,14 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onReachable(PeerGate.Reachable peer) {
         if (peer.connected()) {
-            FeatureLevels levels = parts.handshake().levels(peer.node());
-            parts.outbox().links().onConnected(peer.node(), levels.covers(FeatureLevels.FLOW), parts.outbox());
-            if (levels.covers(FeatureLevels.MEMBERS)) {
-                parts.outbox()
-                        .send(
-                                peer.node(),
-                                new ControlMessage.Addresses(parts.addresses().contacts()));
-            }
+            parts.network().onConnected(peer.node());
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
             parts.serviceRequests().onConnected(peer.node());
             leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
-            parts.outbox().links().onDisconnected(peer.node());
-            parts.addresses().lost(peer.node());
+            parts.network().onDisconnected(peer.node());
             parts.serviceRequests().onDisconnected(peer.node());
             parts.listener().peerDisconnected(peer.node());
         }
@@ -276,7 +215,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onFramesLost(int node, boolean wasSilent) {
-        parts.outbox().links().onFramesLost(node);
+        parts.network().links().onFramesLost(node);
         SlowdownDetector slowdowns = parts.slowdowns();
         if (wasSilent && slowdowns != null) {
             slowdowns.onSilentConnection(node);
@@ -286,8 +225,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onPeerExited(int node) {
         parts.leaderCalls()
-                .onPeerExited(
-                        node, parts.driver().replica().register().members().size());
+                .onPeerExited(node, parts.replica().register().members().size());
         parts.failover().onPeerExited(node);
     }
 
@@ -296,7 +234,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onNoted(RuntimeRecord record) {
         if (record instanceof PeerStorageRecord peer) {
-            parts.handshake().pinned(peer);
+            parts.network().handshake().pinned(peer);
         } else if (record instanceof BootstrapConfirmedRecord) {
             parts.bootstrapBarrier().confirmed();
         } else if (record instanceof LeaseLimit limit) {
@@ -391,7 +329,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onOutgoingMessage(int to, ControlMessage controlMessage) {
-        parts.outbox().send(to, controlMessage);
+        parts.network().send(to, controlMessage);
     }
 
     @Override

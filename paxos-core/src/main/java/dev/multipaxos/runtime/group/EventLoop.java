@@ -2,22 +2,10 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.Call;
-import dev.multipaxos.runtime.calls.CommandCheck;
-import dev.multipaxos.runtime.calls.Forwarder;
-import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.PendingProposals;
-import dev.multipaxos.runtime.calls.PendingReads;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
-import dev.multipaxos.runtime.divergence.DivergenceDetector;
-import dev.multipaxos.runtime.execution.Applier;
-import dev.multipaxos.runtime.feed.LogBackfill;
-import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Driver;
@@ -29,25 +17,15 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.CallsAwaitingJoin;
-import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
-import dev.multipaxos.runtime.membership.MemberChanges;
-import dev.multipaxos.runtime.membership.MembershipMonitor;
-import dev.multipaxos.runtime.peer.BootstrapBarrier;
-import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
-import dev.multipaxos.runtime.peer.FlowControl;
-import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
-import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.LeaseLimit;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,30 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventLoop {
 
-    record Parts(
-            Driver driver,
-            Mailbox<EventDispatcher> mailbox,
-            JournalQueue storage,
-            Applier apply,
-            CommandCheck check,
-            Outbox outbox,
-            FlowControl flow,
-            Handshake handshake,
-            Supplier<Set<Integer>> connected,
-            BootstrapBarrier bootstrapBarrier,
-            Batcher batcher,
-            Forwarder forwarder,
-            PendingProposals proposals,
-            PendingReads reads,
-            LeaderCalls leaderCalls,
-            ServiceRequestHandler serviceRequests,
-            Snapshots snapshots,
-            DivergenceDetector divergenceDetector,
-            FeatureLevelUpgrade featureLevelUpgrade) {}
-
     private static final Input TICK = new Input.Tick();
 
-    private final Parts parts;
+    private final LoopParts parts;
     private final Driver driver;
     private final Replica replica;
     private final Mailbox<EventDispatcher> mailbox;
@@ -90,7 +47,7 @@ public final class EventLoop {
     private final LeaseClock lease;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
-    private final Monitors monitors;
+    private final Outbox outbox;
     private final PeerMessageDispatcher frames;
     private final EventDispatcher eventDispatcher;
     private final BooleanSupplier mayReadFromQuorum = this::mayReadFromQuorum; // allocated once, not per turn
@@ -101,37 +58,19 @@ public final class EventLoop {
     private long reportedExecuted;
     private LongConsumer whileBlocked = nowNanos -> {};
 
-    /** The components that the loop polls. */
-    record Monitors(
-            Leadership leadership,
-            LeaderFitness fitness,
-            AdmissionControl admissionControl,
-            FeatureLevelMonitor levels,
-            MembershipMonitor members,
-            MemberChanges changes,
-            WitnessSnapshotRequester witnessSnapshots,
-            LogBackfill backfill) {}
-
-    EventLoop(
-            Parts parts,
-            Monitors monitors,
-            PeerMessageDispatcher frames,
-            EventDispatcher eventDispatcher,
-            TimeSource time,
-            TurnClock clock,
-            LeaseClock lease) {
+    EventLoop(GroupContext context, LoopParts parts) {
         this.parts = parts;
         this.driver = parts.driver();
         this.replica = driver.replica();
         this.mailbox = parts.mailbox();
-        this.time = time;
-        this.clock = clock;
-        this.lease = lease;
-        this.monitors = monitors;
-        this.leadership = monitors.leadership();
-        this.admissionControl = monitors.admissionControl();
-        this.frames = frames;
-        this.eventDispatcher = eventDispatcher;
+        this.time = context.time();
+        this.clock = parts.clock();
+        this.lease = parts.lease();
+        this.leadership = parts.leadership();
+        this.admissionControl = parts.admissionControl();
+        this.outbox = parts.network().outbox();
+        this.frames = new PeerMessageDispatcher(context, parts);
+        this.eventDispatcher = new EventDispatcher(context.node(), parts, frames);
         this.reportedExecuted = parts.apply().executedUpTo();
     }
 
@@ -208,8 +147,8 @@ public final class EventLoop {
 
     /** Reacts to changes of the feature levels, the members and the disk. */
     public void pollMonitors() {
-        monitors.levels().poll();
-        monitors.members().poll();
+        parts.levelMonitor().poll();
+        parts.membershipMonitor().poll();
         admissionControl.poll();
     }
 
@@ -245,7 +184,7 @@ public final class EventLoop {
     private void push() {
         parts.apply().flush();
         parts.check().flush();
-        parts.outbox().flush();
+        outbox.flush();
         parts.storage().flush();
     }
 
@@ -256,8 +195,8 @@ public final class EventLoop {
      */
     private boolean mayReadFromQuorum() {
         return mayRunProtocol()
-                && parts.connected().get().stream()
-                        .allMatch(node -> parts.handshake().levels(node).covers(FeatureLevels.READS));
+                && parts.network().connected().stream()
+                        .allMatch(node -> parts.network().supports(node, FeatureLevels.READS));
     }
 
     private boolean mayRunProtocol() {
@@ -278,7 +217,7 @@ public final class EventLoop {
         }
         boolean raised = leadership.isLeading()
                 && replica.openSlots() > 0
-                && monitors.levels().raise();
+                && parts.levelMonitor().raise();
         return parts.batcher().propose(driver, nowNanos) || raised;
     }
 
@@ -295,7 +234,7 @@ public final class EventLoop {
         parts.bootstrapBarrier().sendRequests(nowNanos);
         long finished = parts.apply().finishedUpTo();
         boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
-        long progress = finished + monitors.fitness().finishedCommands(nowNanos);
+        long progress = finished + parts.leaderFitness().finishedCommands(nowNanos);
         execution.update(progress, isWaiting, nowNanos);
         leadership.publish();
     }
@@ -312,15 +251,15 @@ public final class EventLoop {
         }
         parts.divergenceDetector().checkTimeouts(nowNanos);
         parts.leaderCalls().retry(nowNanos);
-        monitors.fitness().check(nowNanos);
-        monitors.changes().checkTimeouts(nowNanos);
-        monitors.witnessSnapshots().requestIfDue(nowNanos);
-        monitors.backfill().advanceSearch();
+        parts.leaderFitness().check(nowNanos);
+        parts.changes().checkTimeouts(nowNanos);
+        parts.witnessSnapshots().requestIfDue(nowNanos);
+        parts.backfill().advanceSearch();
     }
 
     /** Sends the probes that are due. Called periodically if this member owns the process's connections. */
     public void probeLinks() {
-        parts.outbox().links().probe(parts.outbox(), replica.register());
+        outbox.links().probe(outbox, replica.register());
     }
 
     /**
@@ -367,7 +306,7 @@ public final class EventLoop {
         parts.serviceRequests().abandonAll();
         leadership.leadershipTransfers().failAll(stopReason);
         parts.snapshots().failAll(stopReason);
-        monitors.changes().failAll(stopReason.exception(false));
+        parts.changes().failAll(stopReason.exception(false));
         for (LoopEvent<? super EventDispatcher> loopEvent :
                 mailbox.close()) { // calls that were already delivered have been failed above
             if (loopEvent instanceof Call<?> call) {

@@ -8,6 +8,8 @@ import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.journal.CorruptionReporter;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.startup.MemberStart;
@@ -71,12 +73,11 @@ public final class GroupStart {
             storage.watch(new CorruptionReporter(settings.group(), mailbox));
             RecoveredState recovered = new StorageRecovery(settings, start, execution, slots, progress.executed())
                     .recover(identity, wiring.time());
+            TimeSource time = wiring.time();
+            GroupContext context = new GroupContext(
+                    settings, environment, wiring, recovered.identity(), execution, mailbox, time, new TurnClock(time));
             return new GroupRuntime<>(
-                    settings,
-                    environment,
-                    wiring.time(),
-                    status -> new GroupAssembly(
-                            settings, start, environment, wiring, recovered, execution, slots, mailbox, status));
+                    settings, environment, time, status -> new GroupAssembly(context, start, recovered, slots, status));
         } catch (Throwable failure) {
             try {
                 storage.close();

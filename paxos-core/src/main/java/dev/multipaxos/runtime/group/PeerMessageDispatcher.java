@@ -2,34 +2,15 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.calls.Forwarder;
-import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.PendingProposals;
-import dev.multipaxos.runtime.calls.PendingReads;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
-import dev.multipaxos.runtime.config.GroupConfig;
-import dev.multipaxos.runtime.divergence.DivergenceDetector;
-import dev.multipaxos.runtime.execution.Applier;
-import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.feed.FeedService;
-import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
-import dev.multipaxos.runtime.membership.MemberChanges;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
-import dev.multipaxos.runtime.peer.FlowControl;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
-import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
-import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.runtime.startup.StateSources;
 import dev.multipaxos.wire.FeatureLevels;
@@ -42,40 +23,18 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /** Decodes frames from other members and dispatches them. Owned by the event loop. */
 final class PeerMessageDispatcher implements PeerFrames {
-
-    record Parts(
-            Replica replica,
-            Driver driver,
-            JournalQueue storage,
-            Applier apply,
-            Outbox outbox,
-            FlowControl flow,
-            Handshake handshake,
-            AddressBook addresses,
-            Supplier<Set<Integer>> connected,
-            BootstrapBarrier bootstrapBarrier,
-            Forwarder forwarder,
-            PendingProposals proposals,
-            PendingReads reads,
-            LeaderCalls leaderCalls,
-            ServiceRequestHandler serviceRequests,
-            FeedService feed,
-            TransferJob transfers,
-            DivergenceDetector divergenceDetector,
-            LeaderFitness fitness,
-            ClusterFeatureLevels levels) {}
 
     private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
 
     private static final int WARNINGS_MAX = 1_000;
 
     private final int self;
-    private final Parts parts;
+    private final LoopParts parts;
+    private final Handshake handshake;
     private final Replica replica;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
@@ -83,11 +42,9 @@ final class PeerMessageDispatcher implements PeerFrames {
     private final long pauseNanos;
     private final Set<String> warned = new HashSet<>();
     private final AtomicLong refused = new AtomicLong();
-    private final MemberChanges changes;
-
     private final NodeIdentity identity;
-
     private final StateSources sources;
+
     private int sender; // the sender of the frame that is being read
     private boolean wasControlMessage;
     private boolean wasProbe;
@@ -95,26 +52,18 @@ final class PeerMessageDispatcher implements PeerFrames {
     private long requests;
     private Participation participation = Participation.FULL;
 
-    PeerMessageDispatcher(
-            GroupConfig<?, ?> settings,
-            NodeIdentity identity,
-            Parts parts,
-            Leadership leadership,
-            AdmissionControl admissionControl,
-            MemberChanges changes,
-            TurnClock clock) {
-        this.self = settings.node();
+    PeerMessageDispatcher(GroupContext context, LoopParts parts) {
+        this.self = context.node();
         this.parts = parts;
+        this.handshake = parts.network().handshake();
         this.replica = parts.replica();
-        this.identity = identity;
-
-        this.sources = new StateSources(self, replica, parts.handshake(), parts.addresses(), parts.connected());
-        this.leadership = leadership;
-        this.admissionControl = admissionControl;
-        this.changes = changes;
+        this.identity = context.identity();
+        this.sources = new StateSources(self, replica, parts.network());
+        this.leadership = parts.leadership();
+        this.admissionControl = parts.admissionControl();
+        this.clock = parts.clock();
         this.lastFrameNanos = clock.nowNanos();
-        this.clock = clock;
-        this.pauseNanos = settings.timing().heartbeat().toNanos();
+        this.pauseNanos = context.heartbeatNanos();
     }
 
     void restrictBy(Participation checks) {
@@ -167,14 +116,14 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     private boolean isAdmitted(Envelope envelope) {
-        String problem = parts.handshake().problem(sender, envelope);
+        String problem = handshake.problem(sender, envelope);
         if (problem == null) {
-            PeerStorageRecord record = parts.handshake().recordToPersist(sender);
+            PeerStorageRecord record = handshake.recordToPersist(sender);
             if (record != null) {
                 parts.storage().note(record, replica.promised());
             }
             return true;
-        } else if (parts.handshake().awaitsDisk(sender)) {
+        } else if (handshake.awaitsDisk(sender)) {
             refused.incrementAndGet(); // a brief, normal condition, so it is not logged
         } else {
             refuse(problem);
@@ -194,7 +143,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
             if (message instanceof Message.CatchUpReply reply) {
-                parts.feed().backfill().onCatchUpReply(envelope.from(), reply);
+                parts.backfill().onCatchUpReply(envelope.from(), reply);
             }
         }
     }
@@ -245,7 +194,7 @@ final class PeerMessageDispatcher implements PeerFrames {
                     + parts.levels().lack(raised));
             return false;
         }
-        parts.handshake().require(raised);
+        handshake.require(raised);
         FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), raised);
         return true;
     }
@@ -268,7 +217,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (!isAdmitted(envelope)) {
             return;
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
-            parts.outbox().links().onProbe(from, probe, parts.storage().writingNanos(), parts.outbox());
+            parts.network().onProbe(from, probe, parts.storage().writingNanos());
         } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
             parts.flow().onResponsePending(from, pending, parts.driver());
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
@@ -300,22 +249,22 @@ final class PeerMessageDispatcher implements PeerFrames {
             // A PinRequest asks whether this node has durably recorded the peer's storage id. The answer is always yes,
             // because the frame would otherwise have been rejected.
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            parts.outbox().send(from, new ControlMessage.PinReply(envelope.storageId()));
+            parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
         } else if (controlMessage instanceof ControlMessage.PinReply reply
                 && parts.bootstrapBarrier().agrees(from, reply)) {
             parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
         } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
-            parts.addresses().learnAll(addresses.contacts());
+            parts.network().addresses().learnAll(addresses.contacts());
         } else if (controlMessage instanceof ControlMessage.Fitness report) {
-            parts.fitness().onReport(from, report);
+            parts.leaderFitness().onReport(from, report);
         } else if (controlMessage instanceof ControlMessage.DiskFull diskFull) {
             admissionControl.disks().onReport(from, diskFull);
         } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
             parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ChangeMembers wanted) {
-            changes.onChangeRequest(from, wanted.changeRequest());
+            parts.changes().onChangeRequest(from, wanted.changeRequest());
         } else if (controlMessage instanceof ControlMessage.ChangeProgress progress) {
-            changes.onProgress(from, progress.progress());
+            parts.changes().onProgress(from, progress.progress());
         } else if (parts.bootstrapBarrier().isDone()) { // no snapshot is installed during bootstrap
             onSnapshots(from, controlMessage);
         }

@@ -2,26 +2,25 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.runtime.calls.LeaderLink;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
 /** Sends the requests and responses of a {@link dev.multipaxos.service.RequestService} to other members. */
-record ServicePeers(Handshake handshake, Outbox outbox) implements ServiceRequestHandler.Peers {
+record ServicePeers(PeerNetwork network) implements ServiceRequestHandler.Peers {
 
     @Override
     public boolean supportsRequests(int node) {
-        return handshake.levels(node).covers(FeatureLevels.SERVICES);
+        return network.supports(node, FeatureLevels.SERVICES);
     }
 
     @Override
     public boolean send(int to, ControlMessage message) {
-        return outbox.send(to, message);
+        return network.send(to, message);
     }
 
     @Override
     public LeaderLink link(int leader) {
-        return LeaderLink.to(leader, outbox.links());
+        return LeaderLink.to(leader, network.links());
     }
 }

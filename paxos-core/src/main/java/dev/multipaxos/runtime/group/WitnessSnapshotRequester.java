@@ -1,8 +1,7 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -13,32 +12,32 @@ import dev.multipaxos.wire.peer.ControlMessage;
  */
 final class WitnessSnapshotRequester {
 
-    record Parts(Outbox outbox, Handshake handshake, Snapshots snapshots) {}
-
     private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
     private static final long URGENT_INTERVAL_NANOS = 200_000_000;
 
-    private final Parts parts;
+    private final PeerNetwork network;
+    private final Snapshots snapshots;
     private final Leadership leadership;
     private long lastRequestNanos;
 
-    WitnessSnapshotRequester(Parts parts, Leadership leadership, long nowNanos) {
-        this.parts = parts;
+    WitnessSnapshotRequester(PeerNetwork network, Snapshots snapshots, Leadership leadership, long nowNanos) {
+        this.network = network;
+        this.snapshots = snapshots;
         this.leadership = leadership;
         this.lastRequestNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
     }
 
     /** Sends a request if one is due. */
     void requestIfDue(long nowNanos) {
-        long fromSlot = parts.snapshots().missing();
-        long interval = parts.snapshots().isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
+        long fromSlot = snapshots.missing();
+        long interval = snapshots.isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = leadership.leader();
         if (fromSlot > 0
                 && leader != 0
                 && nowNanos - lastRequestNanos >= interval
-                && parts.handshake().levels(leader).covers(FeatureLevels.MEMBERS)) {
+                && network.supports(leader, FeatureLevels.MEMBERS)) {
             lastRequestNanos = nowNanos;
-            parts.outbox().send(leader, new ControlMessage.SnapshotWanted(fromSlot));
+            network.send(leader, new ControlMessage.SnapshotWanted(fromSlot));
         }
     }
 }

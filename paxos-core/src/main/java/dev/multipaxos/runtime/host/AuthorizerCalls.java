@@ -2,8 +2,6 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.host.workers.WorkerPools;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -15,15 +13,12 @@ import org.slf4j.event.Level;
  */
 final class AuthorizerCalls implements PooledGroup {
 
-    /** The components of the host that this class uses. */
-    record Parts(Mailbox<HostLoop> mailbox, WorkerPools workerPools) {}
-
     private static final int PENDING_MAX = 16_384;
 
-    private final Parts host;
+    private final HostAssembly host;
     private int pending;
 
-    AuthorizerCalls(Parts host) {
+    AuthorizerCalls(HostAssembly host) {
         this.host = host;
     }
 

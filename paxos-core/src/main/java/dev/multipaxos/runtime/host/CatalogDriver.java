@@ -4,26 +4,19 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.Timing;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
 import dev.multipaxos.runtime.host.catalog.PlacementMonitor;
-import dev.multipaxos.runtime.host.journal.SharedJournal;
-import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalJob;
-import dev.multipaxos.runtime.journal.SharedWrites;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
-import dev.multipaxos.runtime.node.NodeRuntime;
+import dev.multipaxos.runtime.membership.AutomaticMembership;
+import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -48,27 +41,12 @@ import org.slf4j.event.Level;
  */
 final class CatalogDriver implements PooledGroup {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostSettings settings,
-            TimeSource time,
-            Mailbox<HostLoop> mailbox,
-            SharedJournal journal,
-            SharedWrites writes,
-            WorkerPools workerPools,
-            Catalog catalog,
-            NodeRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogRuntime,
-            GroupWarnings warnings,
-            int self,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
-
     private static final Logger LOG = LoggerFactory.getLogger(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
     private static final long RETIRE_RETRY_NANOS = 1_000_000_000;
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
     private final GroupRuntime<CatalogCommand, CatalogResult> node;
     private final JournalJob journal;
     private final NodeWork work;
@@ -84,7 +62,7 @@ final class CatalogDriver implements PooledGroup {
     private boolean isCurrent;
     private @Nullable MembershipChange change;
 
-    CatalogDriver(HostLoop loop, Parts host) {
+    CatalogDriver(HostLoop loop, HostAssembly host) {
         this.loop = loop;
         this.retiredNanos = loop.nowNanos();
         this.host = host;
@@ -103,6 +81,14 @@ final class CatalogDriver implements PooledGroup {
         this.placement = new PlacementMonitor(host.catalog(), host.self(), loop.nowNanos());
         this.survey = host.workerPools().catalog().task(this, this::survey);
         node.assembly().mailbox().wakeBy(this::requestTurn);
+    }
+
+    AutomaticMembership automaticMembership() {
+        return node.assembly().automaticMembership();
+    }
+
+    TransferJob transfers() {
+        return node.assembly().transfers();
     }
 
     /** Runs one turn of the node's event loop, if the node has requested a turn or a tick has passed. */
@@ -140,7 +126,7 @@ final class CatalogDriver implements PooledGroup {
             report(command);
         } else if (command instanceof CatalogCommand.Retire) {
             logRefusal(result.refusal());
-            AutomaticJoin join = node.assembly().automaticMembership().join();
+            AutomaticJoin join = automaticMembership().join();
             if (join != null) {
                 join.onRetirement(result.refusal());
             }
@@ -197,7 +183,7 @@ final class CatalogDriver implements PooledGroup {
     private void upgradeIfPossible() {
         if (!hasRequestedUpgrade
                 && !host.catalog().isUpgraded()
-                && node.assembly().execution().levels().now().covers(FeatureLevels.HOSTS)) {
+                && node.levels().now().covers(FeatureLevels.HOSTS)) {
             hasRequestedUpgrade = true;
             report(new CatalogCommand.Upgrade(node.identity().bootstrapConfig().members().stream()
                     .map(BootstrapConfig.InitialMember::node)
@@ -223,7 +209,7 @@ final class CatalogDriver implements PooledGroup {
                 announce();
             }
         }
-        AutomaticJoin join = node.assembly().automaticMembership().join();
+        AutomaticJoin join = automaticMembership().join();
         if (isCurrent && (node.replica().isLeader() || (join != null && !join.isDone()))) {
             retireReplacedHosts(register, join);
         }

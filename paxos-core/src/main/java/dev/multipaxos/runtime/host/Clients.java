@@ -3,17 +3,11 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
-import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.execution.LogEvents;
-import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -34,19 +28,6 @@ import org.slf4j.LoggerFactory;
 /** Locates groups for clients, and routes client calls to the groups' nodes. Owned by the loop. */
 final class Clients {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostSettings settings,
-            Mailbox<HostLoop> mailbox,
-            HostTransport transport,
-            Catalog catalog,
-            RequestBudget requestBudget,
-            int self,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode,
-            OperatorRequests.Parts operators,
-            AuthorizerCalls.Parts authorizer) {}
-
     private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
 
     /**
@@ -63,7 +44,7 @@ final class Clients {
     /** A frame for a group, and the id of the command or query in it. An empty frame has the id 0. */
     private record Request(long id, Bytes frame) {}
 
-    private final Parts host;
+    private final HostAssembly host;
     private final GroupReconciler groupReconciler;
     private final AuthorizerCalls authorizer;
     private final OperatorRequests operators;
@@ -80,11 +61,11 @@ final class Clients {
     private List<PendingLookup> pendingLookups = new ArrayList<>();
     private boolean readsCatalog;
 
-    Clients(HostLoop loop, Parts host, GroupReconciler groupReconciler) {
+    Clients(HostLoop loop, HostAssembly host, GroupReconciler groupReconciler) {
         this.host = host;
         this.groupReconciler = groupReconciler;
-        this.authorizer = new AuthorizerCalls(host.authorizer());
-        this.operators = new OperatorRequests(loop, host.operators(), groupReconciler, this, authorizer);
+        this.authorizer = new AuthorizerCalls(host);
+        this.operators = new OperatorRequests(loop, host, groupReconciler, this, authorizer);
     }
 
     void onMessage(long connection, Caller caller, ClientMessage message) {

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.peer.Handshake;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -34,6 +35,7 @@ final class GroupLoop {
     private final Leadership leadership;
     private final PendingProposals proposals;
     private final Batcher batcher;
+    private final Handshake handshake;
     private final LogBackfill backfill;
     private final boolean usesEvents;
 
@@ -54,6 +56,7 @@ final class GroupLoop {
         this.leadership = parts.leadership();
         this.proposals = parts.proposals();
         this.batcher = parts.batcher();
+        this.handshake = parts.network().handshake();
         this.backfill = parts.backfill();
         this.usesEvents = parts.execution().usesEvents();
     }
@@ -158,7 +161,7 @@ final class GroupLoop {
                 && replica.isUndisturbed()
                 && !transfersLeadership()
                 && backfill.isIdle()
-                && !parts.handshake().hasLagging();
+                && !handshake.hasLagging();
     }
 
     /** {@return whether the only work left after a turn is to execute a few slots} */

@@ -1,16 +1,9 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupType;
-import dev.multipaxos.HostListener;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
-import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.host.journal.SharedJournal;
-import dev.multipaxos.runtime.host.journal.StorageJob;
-import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -33,20 +26,6 @@ import org.slf4j.Logger;
  */
 final class GroupReconciler {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostSettings settings,
-            Mailbox<HostLoop> mailbox,
-            SharedJournal journal,
-            StorageJob storage,
-            Catalog catalog,
-            ListenerQueue<HostListener> listeners,
-            GroupWarnings warnings,
-            int self,
-            HostedGroup.Parts groups,
-            HostedType.Parts types,
-            StoreCleaner stores) {}
-
     private static final Logger LOG = NodeLog.of(GroupReconciler.class);
 
     /**
@@ -61,7 +40,8 @@ final class GroupReconciler {
             "witness", name -> new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
+    private final StoreCleaner stores;
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
     // On a witness host, the type that is used for every group instead of the group's own type.
     private final @Nullable HostedType<?, ?, ?> witness;
@@ -78,12 +58,16 @@ final class GroupReconciler {
     // open, so deleteOrphanedStores must skip them.
     private final Set<Integer> leftBeforeCurrent = new HashSet<>();
 
-    GroupReconciler(HostLoop loop, Parts host) {
+    GroupReconciler(HostLoop loop, HostAssembly host) {
         this.loop = loop;
         this.host = host;
+        this.stores = new StoreCleaner(
+                host.settings().types(),
+                host.catalogNode().identity().storageId(),
+                host.workerPools().largeSnapshots());
         HostStoreCheck.run(host.settings(), host.catalog(), host.self());
-        this.witness = host.settings().isWitness() ? new HostedType<>(host.types(), WITNESS) : null;
-        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host.types(), type)));
+        this.witness = host.settings().isWitness() ? new HostedType<>(host, WITNESS) : null;
+        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host, type)));
     }
 
     @Nullable
@@ -172,7 +156,7 @@ final class GroupReconciler {
                     () -> LOG.warn("{}, or move the group. The group is not running on this host", missing));
             return;
         }
-        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
+        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host, type, entry, own);
         byId.put(entry.id(), group);
         // After a restore from a backup, the catalog assigns replicas to this host, but does not know the host's
         // storage id yet. These replicas must not open until the host has registered that id. Otherwise the host could
@@ -232,7 +216,7 @@ final class GroupReconciler {
         }
         host.storage().delete(number, () -> {
             if (store != null) {
-                store.whenClosed(() -> host.stores().delete(number));
+                store.whenClosed(() -> stores.delete(number));
             }
             host.listeners().dispatch(listener -> listener.groupLeft(name, number));
         });
@@ -264,9 +248,9 @@ final class GroupReconciler {
     private void deleteOrphanedStores(Set<Integer> open) {
         Set<Integer> live = liveStores();
         live.addAll(open); // The catalog may have just dropped a group that is still running.
-        for (int number : host.stores().foundAtStart()) {
+        for (int number : stores.foundAtStart()) {
             if (!live.contains(number) && !leftBeforeCurrent.contains(number)) {
-                host.storage().delete(number, () -> host.stores().delete(number));
+                host.storage().delete(number, () -> stores.delete(number));
             }
         }
     }

@@ -3,22 +3,15 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
-import dev.multipaxos.Limits;
 import dev.multipaxos.Members;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.execution.CallFuture;
-import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
-import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.NodeThread;
-import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
@@ -44,19 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HostCalls {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostSettings settings,
-            Limits limits,
-            TimeSource time,
-            WorkerPools workerPools,
-            Catalog catalog,
-            RequestBudget requestBudget,
-            Callbacks callbacks,
-            int self,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
-
     /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
@@ -70,14 +50,14 @@ public final class HostCalls {
     private static final int RETRY_HEARTBEATS = 4;
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
     private final Map<String, Integer> early = new ConcurrentHashMap<>(); // Waiting calls per unopened group.
     private final EarlyCalls earlyCalls = new EarlyCalls();
     private final AtomicReference<@Nullable Long> upgradeDueNanos = new AtomicReference<>();
 
-    HostCalls(HostLoop loop, Parts host) {
+    HostCalls(HostLoop loop, HostAssembly host) {
         this.loop = loop;
         this.host = host;
         this.catalog = host.catalog();
@@ -317,7 +297,7 @@ public final class HostCalls {
     }
 
     private AutomaticMembership automaticMembership() {
-        return host.catalogNode().assembly().automaticMembership();
+        return loop.catalog().automaticMembership();
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.multipaxos.StoreReporter;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
@@ -124,20 +125,20 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         this.balancedNanos = nowNanos;
         this.crowdedNanos = nowNanos - heartbeatNanos;
 
-        this.peers = new Peers(parts.forPeers());
-        parts.catalogNode().assembly().fitnessReports().watchDisk(parts.storage()::writingNanos);
-        parts.catalogNode().assembly().slowdowns().watchRejections(parts.requestBudget()::rejected);
-        this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
+        GroupAssembly catalogMember = parts.catalogNode().assembly();
+        this.peers = new Peers(parts, catalogMember.storage());
+        catalogMember.fitnessReports().watchDisk(parts.storage()::writingNanos);
+        catalogMember.slowdowns().watchRejections(parts.requestBudget()::rejected);
+        this.slotPaths = new SlotPaths(catalogMember.network().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.sharedWindows = new SharedWindows(
-                parts.catalogNode().identity().node(),
-                parts.catalogNode().assembly().links());
+                parts.catalogNode().identity().node(), catalogMember.network().links());
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
-        this.groupReconciler = new GroupReconciler(this, parts.forGroupReconciler());
-        this.catalog = new CatalogDriver(this, parts.forCatalogDriver());
-        this.calls = new HostCalls(this, parts.forHostCalls());
-        this.clients = new Clients(this, parts.forClients(), groupReconciler);
-        this.leaderBalancer = new LeaderBalancer(parts.forLeaderBalancer(), peers, nowNanos);
+        this.groupReconciler = new GroupReconciler(this, parts);
+        this.catalog = new CatalogDriver(this, parts);
+        this.calls = new HostCalls(this, parts);
+        this.clients = new Clients(this, parts, groupReconciler);
+        this.leaderBalancer = new LeaderBalancer(parts, catalogMember.fitnessReports(), peers, nowNanos);
         this.monitor = new HostMonitor(
                 this,
                 parts.catalogNode(),

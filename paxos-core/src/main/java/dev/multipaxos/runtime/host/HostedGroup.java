@@ -2,36 +2,26 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.GroupStatus;
-import dev.multipaxos.HostListener;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
-import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
-import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.GroupBudget;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -53,21 +43,6 @@ import org.slf4j.event.Level;
  */
 public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements PooledGroup, GroupStorage.Owner {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            Limits limits,
-            TimeSource time,
-            Mailbox<HostLoop> mailbox,
-            SharedJournal journal,
-            WorkerPools workerPools,
-            Catalog catalog,
-            RequestBudget requestBudget,
-            ListenerQueue<HostListener> listeners,
-            GroupWarnings warnings,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode,
-            GroupEnvironment.Parts environment) {}
-
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
 
     /** One group may use {@code 1 / SHARE} of the host's request budget. */
@@ -77,7 +52,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     public record Open<S, C, R>(S machine, GroupRuntime<C, R> node) {}
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
     private final HostedType<S, C, R> type;
     private final Placement own;
     private final GroupBudget room;
@@ -92,7 +67,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
 
-    HostedGroup(HostLoop loop, Parts host, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
+    HostedGroup(HostLoop loop, HostAssembly host, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
         this.host = host;
         this.type = type;
@@ -281,13 +256,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                         machine,
                                         part,
                                         config -> new GroupEnvironment(
-                                                loop,
-                                                host.environment(),
-                                                type,
-                                                config,
-                                                room,
-                                                this::onWritten,
-                                                storeLifecycle)));
+                                                loop, host, type, config, room, this::onWritten, storeLifecycle)));
                         part.opened(this);
                         host.mailbox().add(ignored -> run(made, part));
                     }

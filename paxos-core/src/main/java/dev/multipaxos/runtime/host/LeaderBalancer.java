@@ -1,11 +1,6 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.HostListener;
-import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.leadership.FitnessReports;
-import dev.multipaxos.runtime.monitoring.ListenerQueue;
-import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
@@ -23,15 +18,6 @@ import org.jspecify.annotations.Nullable;
  * sends it to a host that is clearly farther from the group's quorum. Owned by the loop.
  */
 final class LeaderBalancer {
-
-    /** The components of the host that this class uses. */
-    record Parts(
-            Catalog catalog,
-            ListenerQueue<HostListener> listeners,
-            int self,
-            Timing timing,
-            FitnessReports fitness,
-            PeerLinks links) {}
 
     private static final int TRANSFERS_MAX = 100;
 
@@ -82,7 +68,8 @@ final class LeaderBalancer {
     /** The maximum number of transfers per second while this host is drained. */
     private static final int DRAIN_TRANSFERS_MAX = 500;
 
-    private final Parts host;
+    private final HostAssembly host;
+    private final FitnessReports fitness;
     private final Map<Integer, Long> pinnedUntilNanos = new HashMap<>(); // By group id.
     private long drainedUntilNanos;
     private boolean isDrained;
@@ -92,9 +79,10 @@ final class LeaderBalancer {
     private long settledNanos; // The time from which the peers' loads include this host's last transfers.
     private long unevenChecks; // The number of consecutive checks that found an imbalance.
 
-    LeaderBalancer(Parts host, Peers peers, long nowNanos) {
+    LeaderBalancer(HostAssembly host, FitnessReports fitness, Peers peers, long nowNanos) {
         this.settledNanos = nowNanos;
         this.host = host;
+        this.fitness = fitness;
         this.peers = peers;
         this.electionNanos = host.timing().electionTimeout().toNanos();
     }
@@ -152,7 +140,8 @@ final class LeaderBalancer {
             left -= (isUneven || group.entry().preferred() != 0) && transferLeadership(group, loads, nowNanos) ? 1 : 0;
         }
         if (left < TRANSFERS_MAX) {
-            settledNanos = nowNanos + SETTLE_TIMEOUTS * host.links().timeoutNanosMax();
+            settledNanos = nowNanos
+                    + SETTLE_TIMEOUTS * host.catalogNode().network().links().timeoutNanosMax();
         }
     }
 
@@ -162,11 +151,10 @@ final class LeaderBalancer {
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
             GroupEntry entry = group.entry();
-            List<Integer> fit = host.fitness()
-                    .fittestMachines(entry.staying().stream()
-                            .map(Placement::host)
-                            .filter(loads::containsKey)
-                            .toList());
+            List<Integer> fit = fitness.fittestMachines(entry.staying().stream()
+                    .map(Placement::host)
+                    .filter(loads::containsKey)
+                    .toList());
             Placement successor = entry.staying().stream()
                     .filter(one -> fit.contains(one.host()))
                     .min(Comparator.comparingLong(

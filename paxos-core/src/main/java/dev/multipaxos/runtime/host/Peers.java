@@ -1,12 +1,9 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.Timing;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.group.GroupAssembly;
-import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
-import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -27,13 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Peers {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostTransport transport,
-            SharedJournal journal,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
-
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
     /**
@@ -47,7 +37,8 @@ final class Peers {
 
     private static final int HEARTBEATS_AT_ONCE_MAX = 32;
 
-    private final Parts host;
+    private final HostAssembly host;
+    private final JournalQueue catalogJournal;
     private final NodeIdentity self;
     private final int electionTicks;
     private final Map<Integer, Peer> all = new TreeMap<>();
@@ -59,8 +50,9 @@ final class Peers {
     private int timeoutGrowth;
     private boolean couldLead = true;
 
-    Peers(Parts host) {
+    Peers(HostAssembly host, JournalQueue catalogJournal) {
         this.host = host;
+        this.catalogJournal = catalogJournal;
         this.self = host.catalogNode().identity();
         this.electionTicks = host.timing().electionTicks();
     }
@@ -118,7 +110,7 @@ final class Peers {
             timeoutGrowth =
                     Math.min(timeoutGrowth + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
         }
-        long silenceNanos = host.catalogNode().assembly().links().silenceNanosMax(from);
+        long silenceNanos = host.catalogNode().network().links().silenceNanosMax(from);
         int timeoutTicks = Math.max(
                 electionTicks, (int) (silenceNanos / host.timing().tick().toNanos()));
         peer.onHeartbeat(hostHeartbeat, self.bootCount(), timeoutTicks + timeoutGrowth / REMEMBERED, changed);
@@ -204,13 +196,13 @@ final class Peers {
      * far that host's journal has advanced.
      */
     private boolean admits(Envelope envelope) {
-        GroupAssembly catalog = host.catalogNode().assembly();
-        if (catalog.handshake().problem(envelope.from(), envelope) != null) {
+        Handshake handshake = host.catalogNode().network().handshake();
+        if (handshake.problem(envelope.from(), envelope) != null) {
             return false;
         }
-        PeerStorageRecord record = catalog.handshake().recordToPersist(envelope.from());
+        PeerStorageRecord record = handshake.recordToPersist(envelope.from());
         if (record != null) {
-            catalog.storage().note(record, host.catalogNode().replica().promised());
+            catalogJournal.note(record, host.catalogNode().replica().promised());
         }
         return true;
     }

@@ -51,14 +51,14 @@ final class Quiescence {
         this.entry = entry;
         // A group may be created while a member is offline and cannot report the feature levels that it supports.
         // Assume that such a member supports the levels on which all hosts have agreed in the catalog.
-        ClusterFeatureLevels agreed = catalogNode.assembly().execution().levels();
+        ClusterFeatureLevels agreed = catalogNode.levels();
         node.featureLevelUpgrade().trust(agreed);
     }
 
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         withdraw();
-        entry.placements().forEach(placement -> node.gate().reachable(placement.member(), false));
+        entry.placements().forEach(placement -> node.network().gate().reachable(placement.member(), false));
         entry = now;
         metEpoch = -1;
         claim(true);
@@ -79,8 +79,10 @@ final class Quiescence {
             if (other.host() != self && peers.get(other.host()).lastStatus().bootCount() != 0) {
                 // The members of a group perform no handshake with each other. They rely on the handshake between the
                 // catalog members of their hosts.
-                node.handshake().borrow(other.member(), catalogNode.assembly().handshake(), other.host());
-                node.gate().reachable(other.member(), isReachable(other.member()));
+                node.network()
+                        .handshake()
+                        .borrow(other.member(), catalogNode.network().handshake(), other.host());
+                node.network().gate().reachable(other.member(), isReachable(other.member()));
             }
         }
         if (replica.leader() != 0 && !isReachable(replica.leader())) {
@@ -97,10 +99,10 @@ final class Quiescence {
      */
     private void learnRole(Placement other) {
         boolean isWitness = catalog.isWitness(other.host());
-        if (isWitness != (node.addresses().kind(other.member()) == Contact.Kind.WITNESS)) {
+        if (isWitness != node.network().isWitness(other.member())) {
             String address = Long.toHexString(catalogNode.identity().cluster());
             Contact.Kind kind = isWitness ? Contact.Kind.WITNESS : Contact.Kind.STATE;
-            node.addresses().learn(new Contact(other.member(), address, isWitness ? 1 : 2, 0, kind, ""));
+            node.network().addresses().learn(new Contact(other.member(), address, isWitness ? 1 : 2, 0, kind, ""));
         }
     }
 

@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.service.RequestService;
@@ -38,7 +39,7 @@ public final class AdmissionControl {
             NodeListener listener,
             Environment environment,
             FitnessReports fitness,
-            PeerDiskStatus.Parts disks) {}
+            PeerNetwork network) {}
 
     /**
      * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk as
@@ -66,7 +67,7 @@ public final class AdmissionControl {
         this.room = new DiskSpaceMonitor(settings.node(), parts.storage().writer()::space);
         this.disks = new PeerDiskStatus(
                 settings.node(),
-                parts.disks(),
+                parts.network(),
                 clock,
                 settings.timing().electionTimeout().toNanos());
         this.reserve = settings.stateMachine() instanceof RequestService<?, ?>
@@ -74,7 +75,7 @@ public final class AdmissionControl {
                 ? new DiskReservePolicy(settings.node(), room, parts.storage().writer(), disks)
                 : null;
         if (reserve != null) {
-            parts.disks().outbox().catchUpOnFullDiskIf(reserve::mayCatchUp);
+            parts.network().outbox().catchUpOnFullDiskIf(reserve::mayCatchUp);
         }
 
         this.self = settings.node();

@@ -5,12 +5,10 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.wire.Contact;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
@@ -26,20 +24,13 @@ public final class FastFailover {
     private static final Logger LOG = NodeLog.of(FastFailover.class);
 
     private final Driver driver;
-    private final AddressBook addresses;
-    private final Supplier<Set<Integer>> connected;
+    private final PeerNetwork network;
     private final PeerDiskStatus disks;
     private final FitnessReports fitness;
 
-    public FastFailover(
-            Driver driver,
-            AddressBook addresses,
-            Supplier<Set<Integer>> connected,
-            PeerDiskStatus disks,
-            FitnessReports fitness) {
+    public FastFailover(Driver driver, PeerNetwork network, PeerDiskStatus disks, FitnessReports fitness) {
         this.driver = driver;
-        this.addresses = addresses;
-        this.connected = connected;
+        this.network = network;
         this.disks = disks;
         this.fitness = fitness;
     }
@@ -59,14 +50,14 @@ public final class FastFailover {
 
     /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */
     private int firstCandidate(Replica replica) {
-        Set<Integer> reachable = connected.get();
+        Set<Integer> reachable = network.connected();
         List<Integer> candidates = replica.register().members().nodes().stream()
                 .filter(node -> node == replica.self() || reachable.contains(node))
-                .filter(node -> addresses.kind(node) != Contact.Kind.WITNESS)
+                .filter(node -> !network.isWitness(node))
                 .filter(node -> !disks.nodes().contains(node))
                 .toList();
         return fitness.fittest(candidates).stream()
-                .max(Comparator.comparingInt(addresses::priority).thenComparing(Comparator.reverseOrder()))
+                .max(Comparator.comparingInt(network.addresses()::priority).thenComparing(Comparator.reverseOrder()))
                 .orElse(0);
     }
 }

@@ -4,8 +4,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
@@ -19,7 +18,6 @@ import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,22 +28,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FitnessReports {
 
-    public record Parts(
-            Replica replica,
-            Outbox outbox,
-            Handshake handshake,
-            Supplier<Set<Integer>> connected,
-            ApplyTimer timer,
-            LongSupplier executedUpTo,
-            LongSupplier writingNanos) {}
-
     /** A report counts for this many windows. */
     private static final int FRESH_WINDOWS = 2;
 
     private record Received(Fitness report, long atNanos) {}
 
     private final int self;
-    private final Parts parts;
+    private final PeerNetwork network;
+    private final ApplyTimer timer;
     private final Replica replica;
     private final TurnClock clock;
     private final FitnessRules rules;
@@ -56,16 +46,24 @@ public final class FitnessReports {
     private boolean mayLead = true;
     private long periodNanos; // The start of the current period.
 
-    public FitnessReports(Timing timing, Parts parts, TurnClock clock) {
-        this.parts = parts;
-        this.replica = parts.replica();
+    public FitnessReports(
+            Timing timing,
+            Replica replica,
+            PeerNetwork network,
+            ApplyTimer timer,
+            LongSupplier executedUpTo,
+            LongSupplier writingNanos,
+            TurnClock clock) {
+        this.network = network;
+        this.timer = timer;
+        this.replica = replica;
         this.self = replica.self();
         this.clock = clock;
         this.rules = FitnessRules.of(timing);
-        this.gauge = new ApplyGauge(parts.timer(), parts.executedUpTo(), replica, rules, clock.nowNanos());
-        this.machine = new MachineMonitor(rules, parts.writingNanos(), clock.nowNanos());
+        this.gauge = new ApplyGauge(timer, executedUpTo, replica, rules, clock.nowNanos());
+        this.machine = new MachineMonitor(rules, writingNanos, clock.nowNanos());
         this.periodNanos = clock.nowNanos();
-        parts.timer().addTo(machine.applyNanos());
+        timer.addTo(machine.applyNanos());
     }
 
     /** Makes a host's catalog measure the journal that all groups share. */
@@ -77,7 +75,7 @@ public final class FitnessReports {
     public void share(FitnessReports catalog, IntUnaryOperator hostOfMember) {
         machine = catalog.machine;
         hostOf = hostOfMember;
-        parts.timer().addTo(machine.applyNanos());
+        timer.addTo(machine.applyNanos());
     }
 
     boolean isHosted() {
@@ -113,11 +111,11 @@ public final class FitnessReports {
 
     /** {@return the time since the state machine last made progress} Any thread may call this. */
     public long sinceProgressNanos(long nowNanos) {
-        return parts.timer().sinceProgressNanos(nowNanos);
+        return timer.sinceProgressNanos(nowNanos);
     }
 
     long finishedCommands(long nowNanos) {
-        return parts.timer().sampleCommands(nowNanos);
+        return timer.sampleCommands(nowNanos);
     }
 
     boolean isHeavy() {
@@ -141,7 +139,7 @@ public final class FitnessReports {
             return;
         }
         machine.sample(nowNanos);
-        Purpose drain = machine.drain().advance(parts.outbox().links(), nowNanos);
+        Purpose drain = machine.drain().advance(network.links(), nowNanos);
         if (drain != null) {
             sendToAll(drain);
         } else if (nowNanos - periodNanos >= rules.periodNanos()) {
@@ -173,37 +171,35 @@ public final class FitnessReports {
         long nowNanos = clock.nowNanos();
         received.put(from, new Received(report, nowNanos));
         if (isHosted()) {
-            received.keySet().retainAll(parts.connected().get());
+            received.keySet().retainAll(network.connected());
         } else {
             machine.onReport(from, report, nowNanos);
         }
         if (report.purpose().wantsResponse()) {
             gauge.update(machine.applyShare(), nowNanos);
-            boolean isDrained = report.purpose().drains()
-                    && machine.drain().isDrainedFor(from, parts.outbox().links());
+            boolean isDrained = report.purpose().drains() && machine.drain().isDrainedFor(from, network.links());
             send(from, isDrained ? Purpose.DRAINED : Purpose.INFORM);
         }
     }
 
     private void send(int to, Purpose purpose) {
         long nowNanos = clock.nowNanos();
-        parts.outbox()
-                .send(
-                        to,
-                        new Fitness(
-                                purpose,
-                                mayLead && !replica.isRebuilding(),
-                                gauge.report(),
-                                isHosted() ? Fitness.Machine.UNKNOWN : machine.own(),
-                                isHosted()
-                                        ? Fitness.Echo.NONE
-                                        : machine.link(to, nowNanos).echo(nowNanos)));
+        network.send(
+                to,
+                new Fitness(
+                        purpose,
+                        mayLead && !replica.isRebuilding(),
+                        gauge.report(),
+                        isHosted() ? Fitness.Machine.UNKNOWN : machine.own(),
+                        isHosted()
+                                ? Fitness.Echo.NONE
+                                : machine.link(to, nowNanos).echo(nowNanos)));
     }
 
     /** {@return the connected members that read reports} */
     private Set<Integer> peers() {
         Set<Integer> peers = new TreeSet<>();
-        for (int peer : parts.connected().get()) {
+        for (int peer : network.connected()) {
             if (peer != self && replica.register().isMember(peer) && reports(peer)) {
                 peers.add(peer);
             }
@@ -213,7 +209,7 @@ public final class FitnessReports {
 
     /** {@return whether a member's library version exchanges reports} */
     boolean reports(int member) {
-        return parts.handshake().levels(member).covers(FeatureLevels.FLOW);
+        return network.supports(member, FeatureLevels.FLOW);
     }
 
     // ---- what is known

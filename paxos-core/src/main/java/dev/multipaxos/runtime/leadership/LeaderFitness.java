@@ -22,9 +22,6 @@ import org.slf4j.Logger;
  */
 public final class LeaderFitness {
 
-    /** @param isBehind whether a backlog keeps this member from accepting values */
-    public record Parts(Replica replica, AddressBook addresses, Leadership leadership, BooleanSupplier isBehind) {}
-
     private static final Logger LOG = NodeLog.of(LeaderFitness.class);
 
     /** The number of consecutive windows in which another member must be better. */
@@ -39,7 +36,9 @@ public final class LeaderFitness {
     private record Comparison(Cause cause, int better) {}
 
     private final int self;
-    private final Parts parts;
+    private final AddressBook addresses;
+    private final Leadership leadership;
+    private final BooleanSupplier isBehind;
     private final Replica replica;
     private final FitnessReports reports;
     private final FitnessRules rules;
@@ -65,9 +64,18 @@ public final class LeaderFitness {
     private boolean offerIgnoresDistance;
     private long offeredNanos;
 
-    public LeaderFitness(Parts parts, FitnessReports reports, TurnClock clock) {
-        this.parts = parts;
-        this.replica = parts.replica();
+    /** @param isBehind whether a backlog keeps this member from accepting values */
+    public LeaderFitness(
+            Replica replica,
+            AddressBook addresses,
+            Leadership leadership,
+            BooleanSupplier isBehind,
+            FitnessReports reports,
+            TurnClock clock) {
+        this.addresses = addresses;
+        this.leadership = leadership;
+        this.isBehind = isBehind;
+        this.replica = replica;
         this.self = replica.self();
         this.reports = reports;
         this.rules = reports.rules();
@@ -153,7 +161,7 @@ public final class LeaderFitness {
     private boolean leavesBecauseOfHang(long elapsedNanos, long nowNanos) {
         // A leader can do without its disk until its unwritten records fill the memory.
         boolean diskBlocks = reports.machine().own().diskStallNanos() >= rules.periodNanos()
-                && (parts.isBehind().getAsBoolean() || replica.openSlots() == 0);
+                && (isBehind.getAsBoolean() || replica.openSlots() == 0);
         if (!isStalled() && !diskBlocks) {
             overtakenNanos = 0;
             return false;
@@ -198,8 +206,7 @@ public final class LeaderFitness {
             return;
         }
         List<Comparison> all = successors(nowNanos).stream()
-                .sorted(Comparator.comparingInt(
-                                (Candidate other) -> parts.addresses().priority(other.member()))
+                .sorted(Comparator.comparingInt((Candidate other) -> addresses.priority(other.member()))
                         .reversed()
                         .thenComparingLong(Candidate::quorumNanos))
                 .flatMap(other -> List.of(Cause.APPLY_SLOW, Cause.DISK_SLOW, Cause.LEADER_DISTANT).stream()
@@ -226,8 +233,7 @@ public final class LeaderFitness {
                 FitnessRules.isFarther(own, other)
                         && !isAppointed
                         && !isPreferred
-                        && parts.addresses().priority(other.member())
-                                >= parts.addresses().priority(self);
+                        && addresses.priority(other.member()) >= addresses.priority(self);
         };
     }
 
@@ -287,14 +293,14 @@ public final class LeaderFitness {
     }
 
     private List<Candidate> successors(long nowNanos) {
-        return reports.of(parts.leadership().leadershipTransfers().eligible(), nowNanos);
+        return reports.of(leadership.leadershipTransfers().eligible(), nowNanos);
     }
 
     private void transfer(Slowdown why, List<Integer> better) {
         comparison = null;
         findings.accept(why);
         LOG.warn("node {} transfers its leadership: {}", reports.processOf(self), why.detail());
-        parts.leadership().leadershipTransfers().transferToOneOf(better);
+        leadership.leadershipTransfers().transferToOneOf(better);
     }
 
     /**
@@ -321,7 +327,7 @@ public final class LeaderFitness {
         if (other != null && FitnessRules.appliesSlower(other, own)) {
             findings.accept(SlowdownText.worse(reports, Cause.APPLY_SLOW, other, own));
         } else if (mayOfferTo(member, offerIgnoresDistance, nowNanos)) {
-            parts.leadership().leadershipTransfers().transferToOneOf(List.of(member));
+            leadership.leadershipTransfers().transferToOneOf(List.of(member));
         }
     }
 

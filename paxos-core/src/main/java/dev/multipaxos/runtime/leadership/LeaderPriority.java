@@ -13,8 +13,6 @@ import dev.multipaxos.wire.Contact;
  */
 public final class LeaderPriority {
 
-    public record Parts(Replica replica, AddressBook addresses, FitnessReports fitness) {}
-
     /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
 
@@ -25,7 +23,8 @@ public final class LeaderPriority {
     private final int priority;
     private final int lagMax;
     private final long initialDelayNanos;
-    private final Parts parts;
+    private final AddressBook addresses;
+    private final FitnessReports fitness;
     private final Replica replica;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
@@ -35,7 +34,9 @@ public final class LeaderPriority {
 
     public LeaderPriority(
             NodeSettings<?, ?> settings,
-            Parts parts,
+            Replica replica,
+            AddressBook addresses,
+            FitnessReports fitness,
             Leadership leadership,
             AdmissionControl admissionControl,
             long nowNanos) {
@@ -43,8 +44,9 @@ public final class LeaderPriority {
         this.priority = settings.priority();
         this.lagMax = settings.limits().alpha() / 2;
         this.initialDelayNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
-        this.parts = parts;
-        this.replica = parts.replica();
+        this.addresses = addresses;
+        this.fitness = fitness;
+        this.replica = replica;
         this.leadership = leadership;
         this.admissionControl = admissionControl;
         this.sinceNanos = nowNanos;
@@ -70,15 +72,15 @@ public final class LeaderPriority {
     private boolean isWanted() {
         return leader != 0
                 && leader != self
-                && parts.addresses().kind(leader) != Contact.Kind.UNKNOWN
-                && priority > parts.addresses().priority(leader);
+                && addresses.kind(leader) != Contact.Kind.UNKNOWN
+                && priority > addresses.priority(leader);
     }
 
     private boolean canLead(long nowNanos) {
         return admissionControl.mayLead()
                 && replica.register().members().contains(self)
                 && !replica.isRebuilding()
-                && !parts.fitness().isWorse(self, leader, nowNanos)
+                && !fitness.isWorse(self, leader, nowNanos)
                 && replica.knownUpTo() - replica.chosenUpTo() <= lagMax;
     }
 }

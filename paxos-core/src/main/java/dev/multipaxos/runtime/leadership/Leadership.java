@@ -13,10 +13,12 @@ import dev.multipaxos.runtime.calls.LocalAdmission;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Command;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +30,9 @@ import org.slf4j.Logger;
 public final class Leadership implements PendingProposals.Target {
 
     public record Parts(
-            Replica replica,
+            Driver driver,
+            PeerNetwork network,
+            FitnessReports fitness,
             Batcher batcher,
             Forwarder forwarder,
             LocalAdmission localAdmission,
@@ -38,8 +42,7 @@ public final class Leadership implements PendingProposals.Target {
             ClientService clients,
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener,
-            Meters meters,
-            LeadershipTransfers.Parts transfers) {}
+            Meters meters) {}
 
     private static final Logger LOG = NodeLog.of(Leadership.class);
 
@@ -81,10 +84,11 @@ public final class Leadership implements PendingProposals.Target {
     public Leadership(int self, Parts parts, TurnClock clock) {
         this.self = self;
         this.parts = parts;
-        this.replica = parts.replica();
+        this.replica = parts.driver().replica();
         this.clock = clock;
         this.view = View.of(replica);
-        this.leadershipTransfers = new LeadershipTransfers(self, parts.transfers(), this);
+        this.leadershipTransfers =
+                new LeadershipTransfers(self, parts.driver(), parts.network(), parts.fitness(), this);
     }
 
     public TermTracker terms() {

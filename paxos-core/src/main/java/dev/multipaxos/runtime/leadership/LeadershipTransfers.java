@@ -6,17 +6,12 @@ import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.StopReason;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerLinks;
-import dev.multipaxos.wire.Contact;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,15 +19,6 @@ import org.jspecify.annotations.Nullable;
  * also handles the requests of other members. Owned by the event loop.
  */
 public final class LeadershipTransfers {
-
-    public record Parts(
-            Replica replica,
-            Driver driver,
-            Outbox outbox,
-            Handshake handshake,
-            AddressBook addresses,
-            Supplier<Set<Integer>> connected,
-            FitnessReports fitness) {}
 
     /** A request from the local application. */
     private static final class LocalTransferRequest {
@@ -58,16 +44,20 @@ public final class LeadershipTransfers {
     private static final long NETWORK_NANOS_MAX = 4_000_000_000L;
 
     private final int self;
-    private final Parts parts;
+    private final Driver driver;
+    private final PeerNetwork network;
+    private final FitnessReports fitness;
     private final Replica replica;
     private final Leadership leadership;
     private final List<LocalTransferRequest> localRequests = new ArrayList<>();
     private final List<TransferRequester> requesters = new ArrayList<>();
 
-    LeadershipTransfers(int self, Parts parts, Leadership leadership) {
+    LeadershipTransfers(int self, Driver driver, PeerNetwork network, FitnessReports fitness, Leadership leadership) {
         this.self = self;
-        this.parts = parts;
-        this.replica = parts.replica();
+        this.driver = driver;
+        this.network = network;
+        this.fitness = fitness;
+        this.replica = driver.replica();
         this.leadership = leadership;
     }
 
@@ -78,7 +68,7 @@ public final class LeadershipTransfers {
 
     /** {@return the time that a transfer of this group may spend on the network} */
     public long networkNanos() {
-        return networkNanos(parts.outbox().links());
+        return networkNanos(network.links());
     }
 
     public void add(TransferLeadershipCall call) {
@@ -95,14 +85,14 @@ public final class LeadershipTransfers {
             if (problem == null) {
                 requesters.add(new TransferRequester(from, wanted.to()));
             } else {
-                parts.outbox().send(from, new ControlMessage.TransferLeadershipRefused(wanted.to(), problem));
+                network.send(from, new ControlMessage.TransferLeadershipRefused(wanted.to(), problem));
             }
         }
     }
 
     /** Asks the leader to transfer leadership to this node, and returns whether the request was sent. */
     boolean requestTransfer(int leader) {
-        return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.TransferLeadership(self));
+        return canTakeOver(leader) && network.send(leader, new ControlMessage.TransferLeadership(self));
     }
 
     /** Transfers this node's leadership to the best member that can take over, if there is such a member. */
@@ -115,16 +105,15 @@ public final class LeadershipTransfers {
      * distance to a quorum. The protocol selects the most up-to-date of the remaining members.
      */
     void transferToOneOf(List<Integer> members) {
-        List<Integer> fit = parts.fitness().fittest(members);
-        int highest = fit.stream().mapToInt(parts.addresses()::priority).max().orElse(0);
-        List<Integer> best = parts.fitness()
-                .nearest(fit.stream()
-                        .filter(node -> parts.addresses().priority(node) == highest)
-                        .toList());
+        List<Integer> fit = fitness.fittest(members);
+        int highest = fit.stream().mapToInt(network.addresses()::priority).max().orElse(0);
+        List<Integer> best = fitness.nearest(fit.stream()
+                .filter(node -> network.addresses().priority(node) == highest)
+                .toList());
         List<Integer> others = replica.register().members().nodes().stream()
                 .filter(node -> node != self && !best.contains(node))
                 .toList();
-        parts.driver().handle(new Input.HandOver(0, others));
+        driver.handle(new Input.HandOver(0, others));
     }
 
     /** Handles the leader's refusal of a transfer. */
@@ -145,11 +134,10 @@ public final class LeadershipTransfers {
         if (!requesters.isEmpty() && !replica.isHandingOver()) {
             for (TransferRequester transferRequester : requesters) {
                 if (replica.isLeader()) {
-                    parts.outbox()
-                            .send(
-                                    transferRequester.node(),
-                                    new ControlMessage.TransferLeadershipRefused(
-                                            transferRequester.to(), failureReason(transferRequester.to())));
+                    network.send(
+                            transferRequester.node(),
+                            new ControlMessage.TransferLeadershipRefused(
+                                    transferRequester.to(), failureReason(transferRequester.to())));
                 }
             }
             requesters.clear();
@@ -222,8 +210,8 @@ public final class LeadershipTransfers {
         if (to == 0) {
             transferToOneOf(eligible());
         } else {
-            parts.fitness().appoint(to);
-            parts.driver().handle(new Input.HandOver(to, ineligible));
+            fitness.appoint(to);
+            driver.handle(new Input.HandOver(to, ineligible));
         }
         if (replica.isHandingOver()) {
             return null;
@@ -237,14 +225,12 @@ public final class LeadershipTransfers {
         }
         // If the request cannot be sent, it is retried in the next iteration of the event loop.
         localTransferRequest.requested =
-                parts.outbox().send(leader, new ControlMessage.TransferLeadership(localTransferRequest.call.to()));
+                network.send(leader, new ControlMessage.TransferLeadership(localTransferRequest.call.to()));
         return null;
     }
 
     private boolean canTakeOver(int node) {
-        return parts.connected().get().contains(node)
-                && parts.addresses().kind(node) != Contact.Kind.WITNESS
-                && parts.handshake().levels(node).covers(FeatureLevels.MEMBERS);
+        return network.isConnected(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
     }
 
     /** {@return whether no local request is pending} */

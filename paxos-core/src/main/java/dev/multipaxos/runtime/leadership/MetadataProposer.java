@@ -6,7 +6,7 @@ import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
-import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.MetadataUpdate;
@@ -23,7 +23,7 @@ public final class MetadataProposer {
 
     private final GroupMetadata metadata;
     private final Leadership leadership;
-    private final Handshake handshake;
+    private final PeerNetwork network;
     private final PendingReads reads;
     private final RequestBudget requestBudget;
     private final TurnClock clock;
@@ -36,14 +36,14 @@ public final class MetadataProposer {
     public MetadataProposer(
             GroupMetadata metadata,
             Leadership leadership,
-            Handshake handshake,
+            PeerNetwork network,
             PendingReads reads,
             RequestBudget requestBudget,
             TurnClock clock,
             long seed) {
         this.metadata = metadata;
         this.leadership = leadership;
-        this.handshake = handshake;
+        this.network = network;
         this.reads = reads;
         this.requestBudget = requestBudget;
         this.clock = clock;
@@ -55,7 +55,7 @@ public final class MetadataProposer {
         if (leadership.leader() == 0) {
             return "no leader is known";
         }
-        return leadership.isLeading() || handshake.levels(leadership.leader()).covers(FeatureLevels.METADATA)
+        return leadership.isLeading() || network.supports(leadership.leader(), FeatureLevels.METADATA)
                 ? ""
                 : "the leader, node " + leadership.leader() + ", runs a library below feature level 10: upgrade it";
     }

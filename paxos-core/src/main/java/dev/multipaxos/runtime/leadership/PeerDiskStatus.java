@@ -1,14 +1,11 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * report their free space, for the {@link DiskReservePolicy}. Owned by the event loop.
  */
 public final class PeerDiskStatus {
-
-    public record Parts(Outbox outbox, Handshake handshake, Supplier<Set<Integer>> connected) {}
 
     /** The number of repeat intervals after which a report expires. */
     private static final int REPEATS = 4;
@@ -34,7 +29,7 @@ public final class PeerDiskStatus {
     }
 
     private final int self;
-    private final Parts parts;
+    private final PeerNetwork network;
     private final TurnClock clock;
     private final long repeatNanos;
     private final TreeMap<Integer, DiskFullReport> reports = new TreeMap<>();
@@ -42,9 +37,9 @@ public final class PeerDiskStatus {
     private long lastSentNanos;
     private boolean hasChanged; // whether a report or a connection may have changed since takeChanged
 
-    PeerDiskStatus(int self, Parts parts, TurnClock clock, long repeatNanos) {
+    PeerDiskStatus(int self, PeerNetwork network, TurnClock clock, long repeatNanos) {
         this.self = self;
-        this.parts = parts;
+        this.network = network;
         this.clock = clock;
         this.repeatNanos = repeatNanos;
     }
@@ -76,7 +71,7 @@ public final class PeerDiskStatus {
     ControlMessage.@Nullable DiskFull reportOf(int node) {
         if (node == self) {
             return own;
-        } else if (!parts.connected().get().contains(node)) {
+        } else if (!network.isConnected(node)) {
             return null;
         }
         DiskFullReport report = reports.get(node);
@@ -97,14 +92,14 @@ public final class PeerDiskStatus {
     /** A connected node that reports its free space repeats even good news, so its silence is not good news. */
     private boolean isExpired(int node, DiskFullReport report) {
         return clock.nowNanos() - report.atNanos() > REPEATS * repeatNanos
-                && !(report.statesFreeSpace() && parts.connected().get().contains(node));
+                && !(report.statesFreeSpace() && network.isConnected(node));
     }
 
     private void sendToAll() {
         lastSentNanos = clock.nowNanos();
         // a leader treats its own full disk like the full disk of any other node
         onReport(self, own);
-        parts.connected().get().forEach(this::sendTo);
+        network.connected().forEach(this::sendTo);
     }
 
     /** Sends this node's report, if any, to a peer that has just connected. */
@@ -117,8 +112,8 @@ public final class PeerDiskStatus {
     }
 
     private void sendTo(int node) {
-        if (parts.handshake().levels(node).covers(FeatureLevels.MEMBERS)) {
-            parts.outbox().send(node, own);
+        if (network.supports(node, FeatureLevels.MEMBERS)) {
+            network.send(node, own);
         }
     }
 

@@ -13,14 +13,13 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
-import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +38,9 @@ public final class AutomaticMembership {
             MetadataProposer metadata,
             PendingReads reads,
             ClientService clients,
-            Handshake handshake,
+            PeerNetwork network,
             BootstrapBarrier barrier,
-            AddressBook addresses,
             PeerDiskStatus disks,
-            Supplier<Set<Integer>> connected,
             Supplier<Register> executedMembers) {}
 
     private final Parts parts;
@@ -59,9 +56,9 @@ public final class AutomaticMembership {
             Parts parts,
             TurnClock clock) {
         this.parts = parts;
-        AddressBook addresses = parts.addresses();
+        AddressBook addresses = parts.network().addresses();
         MemberChanges changes = parts.changes();
-        AddressProbe probe = new AddressProbe(identity, parts.handshake(), transport, clock);
+        AddressProbe probe = new AddressProbe(identity, parts.network().handshake(), transport, clock);
         this.list = new AddressList(identity, start.listed(), addresses, probe);
         this.history = new JoinHistory(addresses, clock.nowNanos());
         this.join = start.cluster().isEmpty()
@@ -80,7 +77,7 @@ public final class AutomaticMembership {
                 addresses,
                 probe,
                 replicas,
-                parts.connected().get(),
+                parts.network().connected(),
                 parts.disks().nodes(),
                 changes::storage));
         parts.clients()
@@ -88,9 +85,8 @@ public final class AutomaticMembership {
                         start.cluster().isEmpty() ? identity.bootstrapConfig().name() : start.cluster(),
                         identity,
                         changes,
-                        parts.handshake(),
+                        parts.network(),
                         parts.barrier(),
-                        parts.connected(),
                         list,
                         history,
                         new IdAssigner(
@@ -117,7 +113,7 @@ public final class AutomaticMembership {
     public void checkTimeouts(long nowNanos) {
         list.check();
         if (parts.replica().leader() != 0) {
-            history.update(parts.replica().register(), parts.connected(), nowNanos);
+            history.update(parts.replica().register(), parts.network(), nowNanos);
         }
         if (join != null) {
             join.checkTimeouts(nowNanos);

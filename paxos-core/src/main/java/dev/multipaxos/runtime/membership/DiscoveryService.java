@@ -2,16 +2,14 @@ package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
-import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Responds to nodes that are looking for their cluster, and assigns node ids to them. Owned by the
@@ -23,9 +21,8 @@ record DiscoveryService(
         String cluster,
         NodeIdentity identity,
         MemberChanges members,
-        Handshake handshake,
+        PeerNetwork network,
         BootstrapBarrier barrier,
-        Supplier<Set<Integer>> connected,
         AddressList list,
         JoinHistory history,
         IdAssigner ids) {
@@ -39,9 +36,9 @@ record DiscoveryService(
                 barrier.isDone(),
                 identity.bootstrapConfig().members().stream()
                         .map(BootstrapConfig.InitialMember::node)
-                        .filter(handshake::hasMet)
+                        .filter(network.handshake()::hasMet)
                         .toList(),
-                connected.get().stream().filter(view.register()::isMember).toList(),
+                network.connected().stream().filter(view.register()::isMember).toList(),
                 0,
                 "",
                 list.contains(request.address()),
@@ -58,7 +55,7 @@ record DiscoveryService(
         if (!problem.isEmpty()) {
             return CompletableFuture.completedFuture(state.withId(0, problem));
         }
-        return ids.assign(request.address(), view, connected.get())
+        return ids.assign(request.address(), view, network.connected())
                 .handle((id, failure) -> failure == null
                         ? state.withId(id, "")
                         : state.withId(

@@ -3,10 +3,7 @@ package dev.multipaxos.runtime.membership;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.PeerLinks;
-import java.util.Set;
-import java.util.function.Supplier;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 
 /**
  * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
@@ -14,19 +11,17 @@ import java.util.function.Supplier;
  */
 public final class IsolationDetector {
 
-    public record Parts(AddressBook addresses, Supplier<Set<Integer>> connected, PeerLinks links) {}
-
     private static final int ELECTIONS = 4;
 
-    private final Parts parts;
+    private final PeerNetwork network;
     private final Leadership leadership;
     private final TurnClock clock;
     private final long timeoutNanos;
     private long lastReceivedNanos;
     private long checkedNanos;
 
-    public IsolationDetector(GroupConfig<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
-        this.parts = parts;
+    public IsolationDetector(GroupConfig<?, ?> settings, PeerNetwork network, Leadership leadership, TurnClock clock) {
+        this.network = network;
         this.leadership = leadership;
         this.clock = clock;
         this.timeoutNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
@@ -42,12 +37,12 @@ public final class IsolationDetector {
         if (lastFrameNanos - lastReceivedNanos > 0) {
             lastReceivedNanos = lastFrameNanos;
         }
-        if (leadership.isLeading() || parts.connected().get().isEmpty()) {
+        if (leadership.isLeading() || network.connected().isEmpty()) {
             lastReceivedNanos = clock.nowNanos();
         } else if (clock.nowNanos() - lastReceivedNanos
-                >= timeoutNanos + ELECTIONS * parts.links().timeoutNanosMax()) {
+                >= timeoutNanos + ELECTIONS * network.links().timeoutNanosMax()) {
             lastReceivedNanos = clock.nowNanos();
-            parts.addresses().reconnect(parts.connected().get());
+            network.reconnect();
         }
     }
 }

@@ -3,13 +3,13 @@ package dev.multipaxos.runtime.membership;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Contact;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 
 /**
  * Observes the nodes that come to join. It counts the joins at each address, which reveals a crash loop, and forgets
@@ -56,7 +56,7 @@ final class JoinHistory {
     }
 
     /** Called periodically, while this node knows a leader. Otherwise it might take a new member for a non-member. */
-    void update(Register register, Supplier<Set<Integer>> connected, long nowNanos) {
+    void update(Register register, PeerNetwork network, long nowNanos) {
         if (nowNanos - checkedNanos < INTERVAL_NANOS) {
             return;
         }
@@ -66,7 +66,7 @@ final class JoinHistory {
         for (Contact contact : addresses.contacts()) {
             if (!register.isMember(contact.node())) {
                 NonMember known = nonMembers.getOrDefault(contact.node(), new NonMember(nowNanos, nowNanos));
-                long seenNanos = connected.get().contains(contact.node()) ? nowNanos : known.lastSeenNanos();
+                long seenNanos = network.isConnected(contact.node()) ? nowNanos : known.lastSeenNanos();
                 nonMembers.put(contact.node(), new NonMember(known.firstSeenNanos(), seenNanos));
             }
         }

@@ -18,10 +18,8 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
-import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Contact;
@@ -50,13 +48,9 @@ import org.jspecify.annotations.Nullable;
 public final class MemberChanges implements MembershipHandler {
 
     public record Parts(
-            Replica replica,
             Driver driver,
             JournalQueue storage,
-            Outbox outbox,
-            Handshake handshake,
-            AddressBook addresses,
-            Supplier<Set<Integer>> connected,
+            PeerNetwork network,
             IntToLongFunction announcedStorage,
             ClientService clients,
             ClusterFeatureLevels levels) {}
@@ -92,7 +86,7 @@ public final class MemberChanges implements MembershipHandler {
         this.hasJoined = hasJoined;
         this.identity = identity;
         this.parts = parts;
-        this.replica = parts.replica();
+        this.replica = parts.driver().replica();
         this.leadership = leadership;
         this.disks = disks;
         this.clock = clock;
@@ -144,8 +138,8 @@ public final class MemberChanges implements MembershipHandler {
         int leader = leadership.leader();
         if (leadership.isLeading()) {
             call.onLeaderProgress(leader, lead(call.buildRequest(register, leader)));
-        } else if (leader != 0 && parts.handshake().levels(leader).covers(FeatureLevels.MEMBERS)) {
-            parts.outbox().send(leader, new ControlMessage.ChangeMembers(call.buildRequest(register, leader)));
+        } else if (leader != 0 && parts.network().supports(leader, FeatureLevels.MEMBERS)) {
+            parts.network().send(leader, new ControlMessage.ChangeMembers(call.buildRequest(register, leader)));
         } else if (leader != 0) {
             call.waits(
                     leader,
@@ -184,7 +178,7 @@ public final class MemberChanges implements MembershipHandler {
     /** Handles a change request from another node. */
     public void onChangeRequest(int from, ChangeRequest changeRequest) {
         if (leadership.isLeading()) {
-            parts.outbox().send(from, new ControlMessage.ChangeProgress(lead(changeRequest)));
+            parts.network().send(from, new ControlMessage.ChangeProgress(lead(changeRequest)));
         }
     }
 
@@ -282,7 +276,7 @@ public final class MemberChanges implements MembershipHandler {
                     + " members, counting old and new, but the maximum is " + Configuration.MEMBERS_MAX
                     + ". Remove some members first";
         } else if (nodes(register, changeRequest)
-                .allMatch(node -> parts.addresses().kind(node) == Contact.Kind.WITNESS)) {
+                .allMatch(node -> parts.network().isWitness(node))) {
             return "only witnesses would be left, which have no state machine";
         } else if (changeRequest.phase1() == 0 && !isMajority(register.members())) {
             return "the cluster uses custom quorums: specify with withQuorums(…) how many of the "
@@ -335,9 +329,9 @@ public final class MemberChanges implements MembershipHandler {
      */
     private ChangeStatus propose(Register register, ChangeRequest changeRequest, IntToLongFunction storageOf) {
         TreeSet<Integer> nodes = new TreeSet<>(nodes(register, changeRequest).toList());
-        if (nodes.stream().noneMatch(node -> parts.addresses().kind(node) == Contact.Kind.STATE)) {
+        if (nodes.stream().noneMatch(node -> parts.network().addresses().kind(node) == Contact.Kind.STATE)) {
             int silent = nodes.stream()
-                    .filter(node -> parts.addresses().kind(node) == Contact.Kind.UNKNOWN)
+                    .filter(node -> parts.network().addresses().kind(node) == Contact.Kind.UNKNOWN)
                     .findFirst()
                     .orElseThrow();
             return waiting(
@@ -379,9 +373,9 @@ public final class MemberChanges implements MembershipHandler {
                 : new Quorums(count, changeRequest.phase1(), changeRequest.phase2());
         Configuration next = new Configuration(quorums, voters);
         FeatureLevels needed = FeatureLevels.of(next);
-        for (int node : parts.connected().get()) {
+        for (int node : parts.network().connected()) {
             boolean concerned = nodes.contains(node) || register.isMember(node);
-            if (concerned && !parts.handshake().levels(node).covers(needed)) {
+            if (concerned && !parts.network().supports(node, needed)) {
                 return waiting(
                         changeRequest,
                         node,
@@ -390,7 +384,7 @@ public final class MemberChanges implements MembershipHandler {
                                 + (next.hasZones() ? "zones" : "membership changes") + ": upgrade it");
             }
         }
-        parts.handshake().require(needed);
+        parts.network().handshake().require(needed);
         FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), needed);
         parts.driver()
                 .handle(new Input.Change(
@@ -416,10 +410,10 @@ public final class MemberChanges implements MembershipHandler {
      * the local node knows the details.
      */
     private String reason(int node, long slots) {
-        String lack = parts.handshake().lack(node);
+        String lack = parts.network().handshake().lack(node);
         String full = disks.of(node);
         boolean mayBeCopying = slots == 0
-                && parts.connected().get().contains(node)
+                && parts.network().isConnected(node)
                 && !replica.register().isMember(node);
         if (lack.isEmpty() && full.isEmpty() && mayBeCopying) {
             return ChangeCall.reason(node, 0) + ", or is still copying the log that the change feed retains";
@@ -438,7 +432,7 @@ public final class MemberChanges implements MembershipHandler {
      */
     private String zone(Configuration members, int node) {
         String zone = members.zone(node);
-        return zone.isEmpty() ? parts.addresses().zone(node) : zone;
+        return zone.isEmpty() ? parts.network().addresses().zone(node) : zone;
     }
 
     @Override
@@ -448,9 +442,9 @@ public final class MemberChanges implements MembershipHandler {
                 identity.bootstrapRecord(),
                 identity.node(),
                 replica.register(),
-                parts.addresses().contacts(),
+                parts.network().addresses().contacts(),
                 leadership.leader(),
-                parts.handshake().instanceId(),
+                parts.network().handshake().instanceId(),
                 isStale());
     }
 

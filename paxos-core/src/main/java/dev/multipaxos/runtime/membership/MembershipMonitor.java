@@ -12,17 +12,15 @@ import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
-import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.Contacts;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
@@ -31,9 +29,7 @@ public final class MembershipMonitor {
     public record Parts(
             Replica replica,
             JournalQueue storage,
-            Handshake handshake,
-            AddressBook addresses,
-            Supplier<Set<Integer>> connected,
+            PeerNetwork network,
             ClusterFeatureLevels levels,
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener) {}
@@ -74,7 +70,7 @@ public final class MembershipMonitor {
             follow(register);
             announce(register, isChange);
         }
-        if (parts.addresses().takeMoved()) {
+        if (parts.network().addresses().takeMoved()) {
             FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), FeatureLevels.MEMBERS);
             noteContacts();
         }
@@ -89,7 +85,7 @@ public final class MembershipMonitor {
 
     /** {@return whether there are members that this node cannot reach} */
     public boolean isMissingSome() {
-        Set<Integer> reached = parts.connected().get();
+        Set<Integer> reached = parts.network().connected();
         return replica.register().members().voters().stream()
                 .anyMatch(voter -> voter.node() != settings.node() && !reached.contains(voter.node()));
     }
@@ -97,8 +93,7 @@ public final class MembershipMonitor {
     private void follow(Register register) {
         version = register.version();
         settled = register.isSettled();
-        parts.handshake().follow(register);
-        parts.addresses().follow(register, parts.connected().get());
+        parts.network().follow(register);
         parts.featureLevelUpgrade().follow(register);
         if (!register.isOnly(settings.node()) || replica.isRebuilding()) {
             lease.mayGrant(settings.timing().lease().toNanos());
@@ -121,7 +116,7 @@ public final class MembershipMonitor {
 
     /** Omits removed members, because a node that has lost its state takes the listed nodes for its cluster. */
     private void noteContacts() {
-        List<Contact> contacts = parts.addresses().contacts().stream()
+        List<Contact> contacts = parts.network().addresses().contacts().stream()
                 .filter(contact ->
                         contact.node() == settings.node() || !replica.register().isRemoved(contact.node()))
                 .toList();

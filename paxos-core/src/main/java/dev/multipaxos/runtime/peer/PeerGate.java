@@ -195,6 +195,12 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
+    boolean isConnected(int node) {
+        synchronized (connected) {
+            return connected.contains(node);
+        }
+    }
+
     /** Records whether a peer is reachable, without notifying the loop. */
     public void reachable(int node, boolean isReached) {
         synchronized (connected) {

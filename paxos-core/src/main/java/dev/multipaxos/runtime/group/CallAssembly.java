@@ -1,0 +1,131 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.CommandAdmission;
+import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.LocalAdmission;
+import dev.multipaxos.runtime.calls.ServiceRequestHandler;
+import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.clock.SessionGrace;
+import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ExecutedSessions;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.leadership.PeerProgress;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.peer.FeatureGuard;
+import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.wire.FeatureLevels;
+import java.util.function.IntSupplier;
+
+/** Wires the path of commands and requests from the application, from clients and from followers to the leader. */
+final class CallAssembly {
+    final ServiceRequestHandler serviceRequests;
+    final LeaderCalls leaderCalls;
+    final Batcher batcher;
+    final Forwarder forwarder;
+    final LocalAdmission localAdmission;
+    final ClientService clients;
+
+    CallAssembly(
+            GroupContext context,
+            PeerAssembly peers,
+            ApplyAssembly apply,
+            ProtocolAssembly protocol,
+            Snapshots snapshots) {
+        GroupConfig<?, ?> settings = context.settings();
+        Execution<?, ?> execution = context.execution();
+        Mailbox<EventDispatcher> mailbox = context.mailbox();
+        RequestBudget requestBudget = context.environment().requestBudget();
+        PeerNetwork network = peers.network;
+        long firstId = context.identity().firstNumber();
+
+        ServicePeers servicePeers = new ServicePeers(network);
+        serviceRequests = new ServiceRequestHandler(
+                new ServiceRequestHandler.Parts(
+                        servicePeers,
+                        mailbox,
+                        requestBudget,
+                        apply.applier::run,
+                        execution::serve,
+                        context::payloadBytesMax),
+                settings.timing().callDeadline().toNanos());
+        leaderCalls = new LeaderCalls(context.node(), servicePeers, serviceRequests, mailbox, context.time(), firstId);
+
+        IntSupplier valueBytesMax = () -> context.valueBytesMax(snapshots);
+        CommandAdmission<?> admission = new CommandAdmission<>(
+                settings, execution, context.environment().isHosted(), valueBytesMax);
+        FeatureGuard guard = new FeatureGuard(peers.featureLevelUpgrade);
+        admission.guardBy(guard);
+        apply.proposals.guardBy(guard);
+        batcher = batcher(context, apply.applier);
+        batcher.protectSessions(apply.protection);
+        forwarder = new Forwarder(
+                context.node(),
+                context.batchBytes(),
+                network.outbox(),
+                batcher,
+                requestBudget,
+                apply.check,
+                admission,
+                execution,
+                firstId);
+        localAdmission = new LocalAdmission(
+                admission,
+                apply.check,
+                batcher,
+                apply.proposals,
+                settings.limits().pendingBytes());
+
+        PeerProgress peerProgress = new PeerProgress(
+                protocol.driver.replica(),
+                network.addresses(),
+                protocol.fitnessReports,
+                context.clock().nowNanos());
+        clients = new ClientService(
+                settings,
+                network.addresses()::members,
+                context.batchBytes(),
+                context.gatheredBytesMax(),
+                context.responseBytesMax(),
+                new ClientService.Parts(
+                        execution,
+                        mailbox,
+                        network.outbox(),
+                        batcher,
+                        protocol.reads,
+                        apply.applier,
+                        apply.outcomes,
+                        apply.check,
+                        admission,
+                        requestBudget,
+                        valueBytesMax,
+                        leaderCalls::leader,
+                        peerProgress::isBehind));
+    }
+
+    private static Batcher batcher(GroupContext context, Applier apply) {
+        Environment environment = context.environment();
+        Execution<?, ?> execution = context.execution();
+        LogClock logClock =
+                environment.logClock(execution::logTimeMillis, execution::timerMillis, apply::requestSessions);
+        int largestBytes = Math.max(context.batchBytes(), context.identity().valueBytes(context.levels()));
+        SessionGrace grace = new SessionGrace(
+                logClock,
+                new ExecutedSessions(execution, apply, context.mailbox()),
+                context.wiring().sessions().timeoutMillis(),
+                largestBytes);
+        Batcher.Downstream downstream = new Batcher.Downstream(
+                apply::progress, () -> execution.levels().now().covers(FeatureLevels.ORDER));
+        Batcher batcher = new Batcher(context.batchBytes(), environment.requestBudget(), logClock, grace, downstream);
+        if (environment.isHosted()) {
+            batcher.growBatchesUpTo(largestBytes);
+        }
+        return batcher;
+    }
+}

@@ -1,0 +1,57 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.core.Input;
+import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.snapshot.JournalTrim;
+import dev.multipaxos.runtime.snapshot.SnapshotJob;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.snapshot.TransferJob;
+import dev.multipaxos.runtime.startup.RecoveredState;
+
+/** Wires the taking of snapshots and the trimming of the journal. */
+final class SnapshotAssembly {
+    final SnapshotJob job;
+    final Snapshots snapshots;
+
+    SnapshotAssembly(
+            GroupContext context,
+            RecoveredState recovered,
+            JournalQueue storage,
+            ApplyAssembly apply,
+            ProtocolAssembly protocol) {
+        GroupConfig<?, ?> settings = context.settings();
+        Environment environment = context.environment();
+        Driver driver = protocol.driver;
+        TransferJob transfers = protocol.transfers;
+        job = new SnapshotJob(
+                context.node(),
+                context.identity().bootstrapConfig(),
+                apply.snapshotStore,
+                context.mailbox(),
+                context.time(),
+                environment.meters());
+        JournalTrim trim = new JournalTrim(
+                context.node(),
+                settings.retention(),
+                recovered.initialSnapshotState(),
+                storage,
+                transfers::lowestNeeded,
+                slot -> driver.handle(new Input.Snapshotted(slot)),
+                transfers::discardBefore);
+        trim.retainForCursors(context.execution().metadata()::retainedFrom);
+        trim.retainForBackups(transfers.retention(), transfers::lowestExported);
+        snapshots = new Snapshots(
+                context.node(),
+                settings.retention(),
+                recovered.initialSnapshotState(),
+                apply.applier,
+                job,
+                storage.writer(),
+                trim,
+                event -> event.accept(environment.listener()));
+        snapshots.watchKeys(settings.storage()::encryption);
+    }
+}

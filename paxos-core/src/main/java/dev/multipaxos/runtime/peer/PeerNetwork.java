@@ -1,0 +1,100 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.Set;
+
+/**
+ * One member's view of its peers: which of them are connected, what they support, and how to reach them. Owned by the
+ * event loop, except where stated otherwise.
+ */
+public final class PeerNetwork {
+    private final Handshake handshake;
+    private final PeerGate gate;
+    private final AddressBook addresses;
+    private final Outbox outbox;
+
+    public PeerNetwork(Handshake handshake, PeerGate gate, AddressBook addresses, Outbox outbox) {
+        this.handshake = handshake;
+        this.gate = gate;
+        this.addresses = addresses;
+        this.outbox = outbox;
+    }
+
+    /** {@return the reachable peers, in ascending order} Any thread may call this. */
+    public Set<Integer> connected() {
+        return gate.connected();
+    }
+
+    public boolean isConnected(int node) {
+        return gate.isConnected(node);
+    }
+
+    /** {@return whether a peer has announced at least the given levels} */
+    public boolean supports(int node, FeatureLevels levels) {
+        return handshake.levels(node).covers(levels);
+    }
+
+    /** {@return whether a node has announced that it is a witness} */
+    public boolean isWitness(int node) {
+        return addresses.kind(node) == Contact.Kind.WITNESS;
+    }
+
+    /** Sends a message outside the consensus protocol. Returns false if it was dropped immediately. */
+    public boolean send(int to, ControlMessage message) {
+        return outbox.send(to, message);
+    }
+
+    /** Starts to measure the link to a peer that has connected, and sends the known addresses to that peer. */
+    public void onConnected(int node) {
+        FeatureLevels levels = handshake.levels(node);
+        links().onConnected(node, levels.covers(FeatureLevels.FLOW), outbox);
+        if (levels.covers(FeatureLevels.MEMBERS)) {
+            outbox.send(node, new ControlMessage.Addresses(addresses.contacts()));
+        }
+    }
+
+    public void onDisconnected(int node) {
+        links().onDisconnected(node);
+        addresses.lost(node);
+    }
+
+    /** See {@link PeerLinks#onProbe}. */
+    public void onProbe(int from, ControlMessage.Probe probe, long writeNanos) {
+        links().onProbe(from, probe, writeNanos, outbox);
+    }
+
+    /** Handles a membership change. */
+    public void follow(Register register) {
+        handshake.follow(register);
+        addresses.follow(register, connected());
+    }
+
+    /** Reconnects to all connected peers. */
+    public void reconnect() {
+        addresses.reconnect(connected());
+    }
+
+    public Handshake handshake() {
+        return handshake;
+    }
+
+    public PeerGate gate() {
+        return gate;
+    }
+
+    public AddressBook addresses() {
+        return addresses;
+    }
+
+    public Outbox outbox() {
+        return outbox;
+    }
+
+    /** {@return the links on which the messages travel} Any thread may call this. */
+    public PeerLinks links() {
+        return outbox.links();
+    }
+}
