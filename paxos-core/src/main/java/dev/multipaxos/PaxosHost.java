@@ -351,9 +351,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public int featureLevel() {
         HostRuntime running = runtime.get();
-        return running == null
-                ? 0
-                : running.catalogNode().assembly().execution().levels().now().level();
+        return running == null ? 0 : running.catalogNode().levels().now().level();
     }
 
     /** {@return the group types that the host was started with} */

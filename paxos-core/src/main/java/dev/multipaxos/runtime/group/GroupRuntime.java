@@ -46,10 +46,12 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.runtime.store.ViewQuery;
+import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.FeedRequest;
@@ -326,6 +328,16 @@ public final class GroupRuntime<C, R> {
         return environment.isHosted();
     }
 
+    /** Implements {@link dev.multipaxos.service.ServiceLink#disks}. */
+    public ClusterDisks clusterDisks() {
+        return assembly.admissionControl().clusterDisks();
+    }
+
+    /** Implements {@link dev.multipaxos.service.ServiceLink#isOutOfSpace}. */
+    public boolean isOutOfSpace() {
+        return assembly.admissionControl().isOutOfSpace();
+    }
+
     /** Implements {@link dev.multipaxos.service.ServiceLink#isLeader}. */
     public boolean isLeader() {
         return assembly.leaderCalls().leader() == settings.node();
@@ -542,7 +554,7 @@ public final class GroupRuntime<C, R> {
                 .memoryBytesMax(settings.limits().memoryBytes())
                 .sessions(assembly.execution().sessionCount())
                 .transfers(assembly.transfers().view())
-                .connected(List.copyOf(assembly.gate().connected()))
+                .connected(List.copyOf(network().connected()))
                 .roundTrips(why == null ? roundTrips() : Map.of())
                 .lags(slow.lags())
                 .slowdowns(slow.slowdowns())
@@ -583,7 +595,7 @@ public final class GroupRuntime<C, R> {
     }
 
     private Map<Integer, String> addresses() {
-        Map<Integer, String> addresses = new HashMap<>(assembly.addresses().members());
+        Map<Integer, String> addresses = new HashMap<>(network().addresses().members());
         String own = assembly.identity().contact().address();
         if (!own.isEmpty()) {
             addresses.put(settings.node(), own);
@@ -593,8 +605,8 @@ public final class GroupRuntime<C, R> {
 
     private Map<Integer, Duration> roundTrips() {
         Map<Integer, Duration> roundTrips = new HashMap<>();
-        for (int peer : assembly.gate().connected()) {
-            long nanos = assembly.links().roundTripNanos(peer);
+        for (int peer : network().connected()) {
+            long nanos = network().links().roundTripNanos(peer);
             if (nanos > 0) {
                 roundTrips.put(peer, Duration.ofNanos(nanos));
             }
@@ -673,9 +685,19 @@ public final class GroupRuntime<C, R> {
 
     /** {@return the receiver of incoming frames} */
     public PeerGate gate() {
-        return assembly.gate();
+        return network().gate();
     }
 
+    public PeerNetwork network() {
+        return assembly.network();
+    }
+
+    /** {@return the feature levels that the executed log records} */
+    public ClusterFeatureLevels levels() {
+        return levels;
+    }
+
+    /** {@return the member's components, for the classes that run its event loop and jobs} */
     public GroupAssembly assembly() {
         return assembly;
     }

@@ -12,16 +12,13 @@ import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
-import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
-import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -35,14 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupEnvironment implements Environment {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            TimeSource time,
-            SharedWrites writes,
-            NodeRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogRuntime,
-            Callbacks callbacks,
-            Executor queryThreads) {}
-
     /**
      * The number of hash samples that a group keeps. Each group computes a running hash of its results, and the samples
      * help to find the slot at which replicas diverged. The number is small because a host may run thousands of groups.
@@ -50,7 +39,7 @@ final class GroupEnvironment implements Environment {
     private static final int DIGEST_MARKS = 8;
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
     private final HostedType<?, ?, ?> type;
     private final GroupConfig<?, ?> config;
     private final RequestBudget requestBudget;
@@ -65,7 +54,7 @@ final class GroupEnvironment implements Environment {
      */
     GroupEnvironment(
             HostLoop loop,
-            Parts host,
+            HostAssembly host,
             HostedType<?, ?, ?> type,
             GroupConfig<?, ?> config,
             RequestBudget requestBudget,
@@ -120,12 +109,12 @@ final class GroupEnvironment implements Environment {
 
     @Override
     public PeerLinks links(Timing timing, TurnClock clock) {
-        return host.catalogRuntime().group().assembly().links().forGroup(Placement::hostOf, clock);
+        return host.catalogNode().network().links().forGroup(Placement::hostOf, clock);
     }
 
     @Override
     public Executor queryThreads() {
-        return host.queryThreads();
+        return host.workerPools().queries();
     }
 
     @Override

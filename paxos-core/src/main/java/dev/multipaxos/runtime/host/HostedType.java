@@ -33,7 +33,6 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -53,16 +52,6 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result type
  */
 final class HostedType<S extends StateMachine<C, R>, C, R> {
-
-    /** The components of the host that this class uses. */
-    record Parts(
-            HostSettings settings,
-            Limits limits,
-            TimeSource time,
-            HostTransport transport,
-            int self,
-            Timing timing,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
 
     /** After each start of the host, this many snapshots of this group type are verified by a test restore. */
     private static final int VERIFIED_SNAPSHOTS = 16;
@@ -87,7 +76,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             Codec<R> results)
             implements GroupConfig<C, R> {}
 
-    private final Parts host;
+    private final HostAssembly host;
     private final GroupType<S, C, R> type;
     private final Meters meters;
     private final NodeListener listener;
@@ -98,7 +87,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private volatile boolean makesNewOnes;
     private @Nullable BuildFingerprint program; // guarded by this
 
-    HostedType(Parts host, GroupType<S, C, R> type) {
+    HostedType(HostAssembly host, GroupType<S, C, R> type) {
         this.host = host;
         this.type = type;
         this.meters = new Meters(host.self(), host.time());

@@ -2,18 +2,13 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
-import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Permission;
-import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.backup.PositionReport;
-import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.SeedUploads;
-import dev.multipaxos.runtime.host.journal.SharedJournal;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.Authorizer.Action;
@@ -58,15 +53,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class OperatorRequests {
 
-    /** The components of the host that this class uses. */
-    record Parts(
-            Limits limits,
-            Mailbox<HostLoop> mailbox,
-            SharedJournal journal,
-            Catalog catalog,
-            int self,
-            GroupRuntime<CatalogCommand, CatalogCommand.CatalogResult> catalogNode) {}
-
     private static final int PAGE_BYTES = 512 << 10;
 
     /** The number of catalog changes whose outcome is kept for operators to poll. */
@@ -76,7 +62,7 @@ final class OperatorRequests {
     private record Ticket(String client, int number) {}
 
     private final HostLoop loop;
-    private final Parts host;
+    private final HostAssembly host;
     private final HostCalls calls;
     private final Map<Ticket, CompletableFuture<?>> changes = new HashMap<>();
     private final SeedUploads uploads;
@@ -85,7 +71,8 @@ final class OperatorRequests {
     private final Clients clients;
     private final AuthorizerCalls authorizer;
 
-    OperatorRequests(HostLoop loop, Parts host, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
+    OperatorRequests(
+            HostLoop loop, HostAssembly host, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
         this.loop = loop;
         this.host = host;
         this.uploads = new SeedUploads(host.journal());
@@ -144,7 +131,7 @@ final class OperatorRequests {
 
     /** Renews or ends a backup's lease, for the catalog and for all groups. */
     private AdminResponse onLease(AdminRequest request) {
-        host.catalogNode().assembly().transfers().lease(request);
+        loop.catalog().transfers().lease(request);
         return host.journal().leases().handle(request, loop.nowNanos());
     }
 
@@ -222,7 +209,7 @@ final class OperatorRequests {
     private void route(long connection, Caller caller, Named named, long id, ClientMessage request) {
         GroupEntry entry = host.catalog().group(named.group());
         Map<Integer, String> addresses =
-                host.catalogNode().assembly().addresses().members();
+                host.catalogNode().network().addresses().members();
         if (entry == null || entry.ending()) {
             clients.send(
                     connection,
@@ -296,7 +283,7 @@ final class OperatorRequests {
                         address,
                         0,
                         0,
-                        host.catalogNode().assembly().addresses().kind(Placement.hostOf(member)),
+                        host.catalogNode().network().addresses().kind(Placement.hostOf(member)),
                         ""));
             }
         }
@@ -307,7 +294,7 @@ final class OperatorRequests {
                 replica.register(),
                 contacts,
                 replica.leader(),
-                open.node().assembly().handshake().instanceId(),
+                open.node().network().handshake().instanceId(),
                 replica.leader() == 0);
     }
 

@@ -107,7 +107,7 @@ final class RunningGroup {
         if (path != null) {
             path.pause();
         }
-        parts.gate().onPeer(member, frame);
+        parts.network().gate().onPeer(member, frame);
         owner.enqueue();
     }
 

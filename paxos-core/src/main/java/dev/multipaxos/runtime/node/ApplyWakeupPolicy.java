@@ -18,30 +18,36 @@ import dev.multipaxos.wire.BootstrapConfig;
  */
 final class ApplyWakeupPolicy {
 
-    record Parts(
-            Replica replica,
-            Mailbox<EventDispatcher> mailbox,
-            Applier apply,
-            Batcher batcher,
-            PendingProposals proposals) {}
-
     /**
      * The number of slots that may be executed before the loop must be woken to tell the protocol about them. The limit
      * is lower if the ring is small.
      */
     private static final int FEW_SLOTS = 8;
 
-    private final Parts parts;
+    private final Mailbox<EventDispatcher> mailbox;
+    private final Applier apply;
+    private final Batcher batcher;
+    private final PendingProposals proposals;
     private final Replica replica;
     private final AdmissionControl admissionControl;
     private final boolean isCatalog;
     private final int fewSlots;
     private final long retainedBytes;
 
-    ApplyWakeupPolicy(GroupConfig<?, ?> settings, Parts parts, AdmissionControl admissionControl) {
+    ApplyWakeupPolicy(
+            GroupConfig<?, ?> settings,
+            Replica replica,
+            Mailbox<EventDispatcher> mailbox,
+            Applier apply,
+            Batcher batcher,
+            PendingProposals proposals,
+            AdmissionControl admissionControl) {
         this.isCatalog = settings.group() == BootstrapConfig.CATALOG;
-        this.parts = parts;
-        this.replica = parts.replica();
+        this.mailbox = mailbox;
+        this.apply = apply;
+        this.batcher = batcher;
+        this.proposals = proposals;
+        this.replica = replica;
         this.admissionControl = admissionControl;
         this.fewSlots = Math.min(FEW_SLOTS, settings.limits().ring() / 8);
         this.retainedBytes = settings.limits().retainedBytes();
@@ -54,9 +60,9 @@ final class ApplyWakeupPolicy {
      */
     void set(long reportedSlot) {
         boolean isWanted = mayWaitForCapacity() || mayWaitForState();
-        parts.apply().wakeLoop(isWanted);
-        if (isWanted && parts.apply().executedUpTo() != reportedSlot) {
-            parts.mailbox().poke(); // the apply thread may have executed the slots before the wakeup was enabled
+        apply.wakeLoop(isWanted);
+        if (isWanted && apply.executedUpTo() != reportedSlot) {
+            mailbox.poke(); // the apply thread may have executed the slots before the wakeup was enabled
         }
     }
 
@@ -65,8 +71,8 @@ final class ApplyWakeupPolicy {
      * ring, and allows this node's session to have more pending commands.
      */
     private boolean mayWaitForCapacity() {
-        return parts.proposals().hasUnsent()
-                || !parts.batcher().isEmpty()
+        return proposals.hasUnsent()
+                || !batcher.isEmpty()
                 || replica.knownUpTo() - replica.slotOut() >= fewSlots
                 || replica.logBytes() > retainedBytes
                 || admissionControl.isBehind();
@@ -78,6 +84,6 @@ final class ApplyWakeupPolicy {
      * leadership transfers advance step by step.
      */
     private boolean mayWaitForState() {
-        return isCatalog || parts.apply().usesEvents() || !replica.register().isSettled() || replica.isHandingOver();
+        return isCatalog || apply.usesEvents() || !replica.register().isSettled() || replica.isHandingOver();
     }
 }

@@ -72,27 +72,29 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         long now = loop.nowNanos();
         this.applyWakeup = new ApplyWakeupPolicy(
                 settings,
-                new ApplyWakeupPolicy.Parts(
-                        replica, parts.mailbox(), parts.apply(), parts.batcher(), parts.proposals()),
+                replica,
+                parts.mailbox(),
+                parts.apply(),
+                parts.batcher(),
+                parts.proposals(),
                 parts.admissionControl());
-        this.seedCheck = new SeedCheck(settings, group.identity(), parts.handshake()::instanceId, replica);
+        this.seedCheck =
+                new SeedCheck(settings, group.identity(), parts.network().handshake()::instanceId, replica);
         this.seeds = new SeedSearch(
                 settings,
                 group.identity(),
-                parts.handshake()::instanceId,
-                parts.addresses().contacts(),
+                parts.network().handshake()::instanceId,
+                parts.network().addresses().contacts(),
                 parts.mailbox(),
                 now);
         this.automaticMembership = parts.automaticMembership();
         this.members = parts.membershipMonitor();
-        this.isolationDetector = new IsolationDetector(
-                settings,
-                new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected, parts.links()),
-                parts.leadership(),
-                parts.clock());
+        this.isolationDetector = new IsolationDetector(settings, parts.network(), parts.leadership(), parts.clock());
         this.leaderPriority = new LeaderPriority(
                 settings,
-                new LeaderPriority.Parts(replica, parts.addresses(), parts.fitnessReports()),
+                replica,
+                parts.network().addresses(),
+                parts.fitnessReports(),
                 parts.leadership(),
                 parts.admissionControl(),
                 now);

@@ -140,8 +140,8 @@ public final class NodeRuntime<C, R> {
     /** Starts accepting connections, and connects to the peers. */
     public void listen() throws IOException {
         environment.listensOn(
-                settings.transport().start(settings.bind(), settings.limits().frameBytes(), assembly.gate()));
-        assembly.addresses().begin();
+                settings.transport().start(settings.bind(), settings.limits().frameBytes(), group.gate()));
+        group.network().addresses().begin();
     }
 
     /**
@@ -186,7 +186,7 @@ public final class NodeRuntime<C, R> {
         if (why != null) {
             return group.refused(why.exception(false));
         }
-        Map<Integer, String> others = new TreeMap<>(assembly.addresses().members());
+        Map<Integer, String> others = new TreeMap<>(group.network().addresses().members());
         others.remove(settings.node());
         Bytes hello =
                 ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
@@ -275,7 +275,7 @@ public final class NodeRuntime<C, R> {
     private void transferBeforeClose() {
         boolean leads =
                 group.stopReason() == null && assembly.leadership().view().role() == Role.LEADER;
-        if (!leads || assembly.gate().connected().isEmpty()) {
+        if (!leads || group.network().connected().isEmpty()) {
             return;
         }
         RequestBudget own =
@@ -284,7 +284,7 @@ public final class NodeRuntime<C, R> {
         long timeoutNanos = Math.min(
                         TRANSFER_TIMEOUT_NANOS,
                         2 * settings.timing().electionTimeout().toNanos())
-                + LeadershipTransfers.networkNanos(assembly.links());
+                + LeadershipTransfers.networkNanos(group.network().links());
         TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + timeoutNanos);
         CompletableFuture<Integer> another = call.future();
         if (!assembly.mailbox().add(call)) {

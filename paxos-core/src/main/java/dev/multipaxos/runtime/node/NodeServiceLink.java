@@ -79,15 +79,13 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     @Override
     public ClusterDisks disks() {
         GroupRuntime<C, R> running = node;
-        return running == null
-                ? ClusterDisks.UNKNOWN
-                : running.assembly().admissionControl().clusterDisks();
+        return running == null ? ClusterDisks.UNKNOWN : running.clusterDisks();
     }
 
     @Override
     public boolean isOutOfSpace() {
         GroupRuntime<C, R> running = node;
-        return running != null && running.assembly().admissionControl().isOutOfSpace();
+        return running != null && running.isOutOfSpace();
     }
 
     @Override

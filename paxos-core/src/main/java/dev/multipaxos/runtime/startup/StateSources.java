@@ -3,11 +3,7 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.peer.AddressBook;
-import dev.multipaxos.runtime.peer.Handshake;
-import dev.multipaxos.wire.Contact;
-import java.util.Set;
-import java.util.function.Supplier;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 
 /**
  * Decides which peers may supply this node with log entries, snapshots and reports of how far the log is chosen. Any
@@ -23,17 +19,12 @@ public final class StateSources {
 
     private final int self;
     private final Replica replica;
-    private final Handshake handshake;
-    private final AddressBook addresses;
-    private final Supplier<Set<Integer>> connected;
+    private final PeerNetwork network;
 
-    public StateSources(
-            int self, Replica replica, Handshake handshake, AddressBook addresses, Supplier<Set<Integer>> connected) {
+    public StateSources(int self, Replica replica, PeerNetwork network) {
         this.self = self;
         this.replica = replica;
-        this.handshake = handshake;
-        this.addresses = addresses;
-        this.connected = connected;
+        this.network = network;
     }
 
     /** {@return whether the message may reach the protocol} */
@@ -50,7 +41,7 @@ public final class StateSources {
     }
 
     private boolean hasVerifiedState(int peer) {
-        return handshake.hasVerifiedState(peer) || addresses.kind(peer) == Contact.Kind.WITNESS;
+        return network.handshake().hasVerifiedState(peer) || network.isWitness(peer);
     }
 
     private boolean reachesQuorum() {
@@ -63,7 +54,7 @@ public final class StateSources {
 
     private boolean reachesQuorum(Configuration members) {
         long reached = members.bit(self);
-        for (int peer : connected.get()) {
+        for (int peer : network.connected()) {
             reached |= members.bit(peer);
         }
         return members.isPhase1Quorum(reached);

@@ -162,14 +162,12 @@ class AutomaticMembershipTest {
         AutomaticProcess member = cluster.bootstrap(false).get(0);
         AutomaticProcess job = cluster.start(cluster.machine(0, false).at("job:1"));
         cluster.await("the process is ready", SHORTLY, job::isReady);
-        assertThat(member.host().catalogNode().assembly().addresses().contacts())
-                .hasSize(2);
+        assertThat(member.host().catalogNode().network().addresses().contacts()).hasSize(2);
 
         job.kill();
         cluster.pass(Duration.ofMinutes(11));
 
-        assertThat(member.host().catalogNode().assembly().addresses().contacts())
-                .hasSize(1);
+        assertThat(member.host().catalogNode().network().addresses().contacts()).hasSize(1);
     }
 
     @Test
@@ -263,7 +261,7 @@ class AutomaticMembershipTest {
         List<AutomaticProcess> all = cluster.bootstrap(false);
         // New ids are higher than all known ones, so this has the effect of thousands of jobs.
         all.forEach(host ->
-                host.host().catalogNode().assembly().addresses().learn(new Contact(HostEntry.ID_MAX, "last:1", 1)));
+                host.host().catalogNode().network().addresses().learn(new Contact(HostEntry.ID_MAX, "last:1", 1)));
 
         AutomaticProcess job = cluster.start(cluster.machine(0, false).at("job:1"));
         all.set(2, cluster.restart(all.get(2), all.get(2).config.wiped()));

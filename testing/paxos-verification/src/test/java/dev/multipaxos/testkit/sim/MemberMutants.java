@@ -312,7 +312,7 @@ final class MemberMutants {
                                 "membership/MemberChanges",
                                 "LEVEL_NOT_ASKED",
                                 "the membership changes although one member does not support membership changes",
-                                "if (concerned && !parts.handshake().levels(node).covers(needed)) {",
+                                "if (concerned && !parts.network().supports(node, needed)) {",
                                 "if (false) {")
                         .foundBy(
                                 "testkit.VersionsTest.a_membership_change_waits_until_the_library_of_every_member_supports_it"),
