@@ -1,7 +1,6 @@
 package dev.multipaxos;
 
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
@@ -25,7 +24,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,13 +49,13 @@ public final class PaxosHost implements AutoCloseable {
     private final Limits limits;
     private final String address;
 
-    private PaxosHost(HostSettings settings, String address) {
-        this.address = address;
+    private PaxosHost(HostSettings settings) {
+        this.address = settings.options().address();
         this.launcher = HostRuntime.launch(settings);
         this.runtime = launcher.runtime();
         this.types = settings.types();
-        this.callDeadline = settings.timing().callDeadline();
-        this.limits = settings.limits();
+        this.callDeadline = settings.options().timing.callDeadline();
+        this.limits = settings.options().limits;
     }
 
     /** {@return a builder} */
@@ -375,23 +373,9 @@ public final class PaxosHost implements AutoCloseable {
     public static final class Builder {
 
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
-        private int id;
-        private String zone = "";
-        private boolean allowBootstrap = true;
-        private @Nullable Path requireMarker;
-        private @Nullable Membership membership;
-        private @Nullable JoinConfig joinConfig;
-        private @Nullable DurableStorage storage;
-        private @Nullable Transport transport;
-        private @Nullable String bind;
-        private Timing timing = Timing.defaults();
-        private Limits limits = Limits.defaults();
-        private Retention retention = Retention.defaults();
-        private int version;
-        private boolean isWitness;
-        private boolean forgetRefusal;
-        private int groupsMax = 20_000;
+        private final MemberOptions options = new MemberOptions();
         private final Set<HostListener> listeners = new LinkedHashSet<>();
+        private boolean isWitness;
 
         private Builder() {}
 
@@ -413,9 +397,7 @@ public final class PaxosHost implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
         public Builder cluster(String name, List<String> addresses, String ownAddress) {
-            this.id = 0;
-            this.membership = null;
-            this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            options.join(0, MemberOptionsCheck.automatic(name, addresses, ownAddress));
             return this;
         }
 
@@ -427,7 +409,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param allowBootstrap whether a new cluster may be created
          */
         public Builder allowBootstrap(boolean allowBootstrap) {
-            this.allowBootstrap = allowBootstrap;
+            options.allowBootstrap = allowBootstrap;
             return this;
         }
 
@@ -440,7 +422,7 @@ public final class PaxosHost implements AutoCloseable {
          *     directory.resolve("VOLUME")}
          */
         public Builder requireMarker(Path file) {
-            this.requireMarker = Objects.requireNonNull(file, "file");
+            options.requireMarker = Objects.requireNonNull(file, "file");
             return this;
         }
 
@@ -450,7 +432,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param zone the name of a site or rack; see {@code docs/guide/groups.md}
          */
         public Builder zone(String zone) {
-            this.zone = zone.strip();
+            options.zone = zone.strip();
             return this;
         }
 
@@ -462,9 +444,7 @@ public final class PaxosHost implements AutoCloseable {
          *     and addresses. Zones determine where groups are placed, and can be added or changed at any restart
          */
         public Builder member(int id, Membership membership) {
-            this.id = id;
-            this.membership = Objects.requireNonNull(membership, "membership");
-            this.joinConfig = null;
+            options.member(id, membership);
             return this;
         }
 
@@ -478,14 +458,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param seeds at least one {@code host:port} of a running host
          */
         public Builder join(Member self, String... seeds) {
-            this.id = self.id();
-            this.membership = null;
-            this.joinConfig = new JoinConfig(
-                    self.address(),
-                    Bytes.EMPTY,
-                    List.of(),
-                    Stream.of(seeds).map(String::strip).toList(),
-                    self.zone());
+            options.join(self, seeds);
             return this;
         }
 
@@ -517,7 +490,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param storage the storage; the host opens and closes it
          */
         public Builder storage(DurableStorage storage) {
-            this.storage = Objects.requireNonNull(storage, "storage");
+            options.storage = Objects.requireNonNull(storage, "storage");
             return this;
         }
 
@@ -527,7 +500,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param transport the transport; the host starts and closes it
          */
         public Builder transport(Transport transport) {
-            this.transport = Objects.requireNonNull(transport, "transport");
+            options.transport = Objects.requireNonNull(transport, "transport");
             return this;
         }
 
@@ -537,7 +510,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param bind {@code host:port}
          */
         public Builder bind(String bind) {
-            this.bind = Objects.requireNonNull(bind, "bind");
+            options.bind = Objects.requireNonNull(bind, "bind");
             return this;
         }
 
@@ -547,7 +520,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param timing the timeouts and intervals; leases are not supported
          */
         public Builder timing(Timing timing) {
-            this.timing = Objects.requireNonNull(timing, "timing");
+            options.timing = Objects.requireNonNull(timing, "timing");
             return this;
         }
 
@@ -557,7 +530,7 @@ public final class PaxosHost implements AutoCloseable {
          * and {@code ring} apply only to the catalog.
          */
         public Builder limits(Limits limits) {
-            this.limits = Objects.requireNonNull(limits, "limits");
+            options.limits = Objects.requireNonNull(limits, "limits");
             return this;
         }
 
@@ -566,7 +539,7 @@ public final class PaxosHost implements AutoCloseable {
          * {@code unverifiedSnapshotLogBytes} has no effect, because a host verifies snapshots immediately.
          */
         public Builder retention(Retention retention) {
-            this.retention = Objects.requireNonNull(retention, "retention");
+            options.retention = Objects.requireNonNull(retention, "retention");
             return this;
         }
 
@@ -576,7 +549,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param version the version, not negative
          */
         public Builder version(int version) {
-            this.version = version;
+            options.version = version;
             return this;
         }
 
@@ -587,7 +560,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param groupsMax the maximum, not negative
          */
         public Builder groupsMax(int groupsMax) {
-            this.groupsMax = groupsMax;
+            options.groupsMax = groupsMax;
             return this;
         }
 
@@ -602,7 +575,7 @@ public final class PaxosHost implements AutoCloseable {
          * @param forgetRefusal whether to clear the markers
          */
         public Builder forgetRefusal(boolean forgetRefusal) {
-            this.forgetRefusal = forgetRefusal;
+            options.forgetRefusal = forgetRefusal;
             return this;
         }
 
@@ -627,54 +600,35 @@ public final class PaxosHost implements AutoCloseable {
          *     storage contains a group whose type was not passed to {@link #types}
          */
         public PaxosHost start() {
-            JoinConfig join = MemberIdentityConfig.completed(joinConfig, zone, allowBootstrap);
-            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, join, bind);
-            List<String> problems = self.problems(storage, transport);
-            problems.addAll(self.bindProblems());
-            problems.addAll(MemberIdentityConfig.markerProblems(requireMarker));
-            addProblems(problems);
-            if (!problems.isEmpty() || storage == null || transport == null) {
+            MemberOptions completed = MemberOptionsCheck.completed(options);
+            List<String> problems = problems(completed);
+            if (!problems.isEmpty()) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
-            HostSettings settings = new HostSettings(
-                    id,
-                    GroupBootstrap.catalogMembers(self.initialMembers()),
-                    join == null ? null : join.inZone(""),
-                    self.listensOn(),
-                    storage,
-                    transport,
-                    timing,
-                    limits,
-                    retention,
-                    version,
+            MemberOptions withoutZones = completed.with(copy -> {
+                copy.membership = GroupBootstrap.catalogMembers(completed.initialMembers());
+                copy.joinConfig = completed.joinConfig == null ? null : completed.joinConfig.inZone("");
+            });
+            return new PaxosHost(new HostSettings(
+                    withoutZones,
                     List.copyOf(types),
-                    groupsMax,
                     ListenerGroup.ofHost(listeners),
                     types.isEmpty() ? null : types.get(0).loader(),
-                    zone.isEmpty() ? listedZone(self) : zone,
-                    isWitness,
-                    forgetRefusal);
-            return new PaxosHost(settings, self.address());
+                    completed.memberZone(),
+                    isWitness));
         }
 
-        private String listedZone(MemberIdentityConfig self) {
-            return joinConfig != null
-                    ? joinConfig.zone()
-                    : self.initialMembers().members().stream()
-                            .filter(host -> host.id() == id)
-                            .findFirst()
-                            .orElseThrow()
-                            .zone();
-        }
-
-        private void addProblems(List<String> problems) {
-            List<Member> initialMembers = membership == null ? List.of() : membership.members();
+        private List<String> problems(MemberOptions options) {
+            List<String> problems = MemberOptionsCheck.problems("host", options);
+            problems.addAll(MemberOptionsCheck.machineProblems(options));
+            List<Member> initialMembers = options.initialMembers().members();
             int highest = Math.max(
-                    id, initialMembers.stream().mapToInt(Member::id).max().orElse(0));
+                    options.id,
+                    initialMembers.stream().mapToInt(Member::id).max().orElse(0));
             if (highest > HostEntry.ID_MAX) {
                 problems.add("host id " + highest + " must be at most " + HostEntry.ID_MAX);
             }
-            if (membership != null && membership.phase1() != 0) {
+            if (options.initialMembers().phase1() != 0) {
                 problems.add("hosts use majority quorums: remove the custom quorums");
             }
             if (isWitness && initialMembers.size() == 1) {
@@ -685,26 +639,20 @@ public final class PaxosHost implements AutoCloseable {
             } else if (types.stream().map(GroupType::name).distinct().count() < types.size()) {
                 problems.add("each type needs a unique name: " + types);
             }
-            if (storage != null && !storage.trimsGroups()) {
-                problems.add(
-                        storage + " does not support multiple groups: it must implement DurableStorage.trimGroups");
+            if (options.storage != null && !options.storage.trimsGroups()) {
+                problems.add(options.storage
+                        + " does not support multiple groups: it must implement DurableStorage.trimGroups");
             }
-            if (!timing.lease().isZero()) {
+            if (!options.timing.lease().isZero()) {
                 problems.add("Timing.lease must be zero for a host, because quiescent groups send no heartbeats");
             }
-            if (retention.snapshotEveryBytes() == 0) {
+            if (options.retention.snapshotEveryBytes() == 0) {
                 problems.add("Retention.snapshotEveryBytes must not be 0 for a host, because its journal would"
                         + " grow without bound");
             }
-            if (version < 0) {
-                problems.add("version " + version + " must not be negative");
-            }
-            if (groupsMax < 0) {
-                problems.add("groupsMax " + groupsMax + " must not be negative");
-            }
-            problems.addAll(timing.problems());
-            problems.addAll(limits.problems());
-            problems.addAll(retention.problems());
+            problems.addAll(options.valueProblems());
+            problems.addAll(options.sectionProblems());
+            return problems;
         }
     }
 }

@@ -1,8 +1,7 @@
 package dev.multipaxos;
 
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ChangeCall;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.LeaderWork;
@@ -28,8 +27,6 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster member that runs in this process. The node takes part in votes, stores and applies the log, and serves
@@ -61,16 +58,12 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
     private final Codec<C> commandCodec;
     private final Duration callDeadline;
 
-    private PaxosNode(
-            Launcher<NodeRuntime<C, R>> launcher,
-            StateMachine<C, R> stateMachine,
-            Codec<C> commandCodec,
-            Duration callDeadline) {
-        this.commandCodec = commandCodec;
-        this.launcher = launcher;
+    private PaxosNode(NodeSettings<C, R> settings) {
+        this.launcher = NodeStart.launch(settings);
         this.runtime = launcher.runtime();
-        this.stateMachine = stateMachine;
-        this.callDeadline = callDeadline;
+        this.stateMachine = settings.stateMachine();
+        this.commandCodec = settings.commands();
+        this.callDeadline = settings.timing().callDeadline();
     }
 
     /**
@@ -378,23 +371,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         private final StateMachine<C, R> stateMachine;
         private final Codec<C> commands;
         private final Codec<R> results;
-        private int node;
-        private int group = 1;
-        private String zone = "";
-        private boolean allowBootstrap = true;
-        private @Nullable Path requireMarker;
-        private @Nullable Membership membership;
-        private @Nullable JoinConfig joinConfig;
-        private @Nullable DurableStorage storage;
-        private @Nullable Transport transport;
-        private @Nullable String bind;
-        private Timing timing = Timing.defaults();
-        private Limits limits = Limits.defaults();
-        private Retention retention = Retention.defaults();
-        private int version;
-        private int priority;
-        private boolean syncsOnLoop;
-        private boolean forgetRefusal;
+        private final MemberOptions options = new MemberOptions();
         private final Set<NodeListener> listeners = new LinkedHashSet<>();
 
         private Builder(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> results) {
@@ -421,9 +398,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if the name is blank, longer than 128 bytes or unprintable
          */
         public Builder<C, R> cluster(String name, List<String> addresses, String ownAddress) {
-            this.node = 0;
-            this.membership = null;
-            this.joinConfig = MemberIdentityConfig.automatic(name, addresses, ownAddress);
+            options.join(0, MemberOptionsCheck.automatic(name, addresses, ownAddress));
             return this;
         }
 
@@ -435,7 +410,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param allowBootstrap whether a new cluster may be created
          */
         public Builder<C, R> allowBootstrap(boolean allowBootstrap) {
-            this.allowBootstrap = allowBootstrap;
+            options.allowBootstrap = allowBootstrap;
             return this;
         }
 
@@ -448,7 +423,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     directory.resolve("VOLUME")}
          */
         public Builder<C, R> requireMarker(Path file) {
-            this.requireMarker = Objects.requireNonNull(file, "file");
+            options.requireMarker = Objects.requireNonNull(file, "file");
             return this;
         }
 
@@ -458,7 +433,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param zone the name of a site or rack; see {@code docs/guide/zones.md}
          */
         public Builder<C, R> zone(String zone) {
-            this.zone = zone.strip();
+            options.zone = zone.strip();
             return this;
         }
 
@@ -471,9 +446,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     membership
          */
         public Builder<C, R> member(int id, Membership membership) {
-            this.node = id;
-            this.membership = Objects.requireNonNull(membership, "membership");
-            this.joinConfig = null;
+            options.member(id, membership);
             return this;
         }
 
@@ -491,15 +464,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param seeds at least one {@code host:port} of a member; some of the seeds may be unreachable
          */
         public Builder<C, R> join(Member self, String... seeds) {
-            Objects.requireNonNull(self, "self");
-            this.node = self.id();
-            this.membership = null;
-            this.joinConfig = new JoinConfig(
-                    self.address(),
-                    Bytes.EMPTY,
-                    List.of(),
-                    Stream.of(seeds).map(String::strip).toList(),
-                    self.zone());
+            options.join(self, seeds);
             return this;
         }
 
@@ -521,7 +486,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param storage the storage; the node opens and closes it
          */
         public Builder<C, R> storage(DurableStorage storage) {
-            this.storage = Objects.requireNonNull(storage, "storage");
+            options.storage = Objects.requireNonNull(storage, "storage");
             return this;
         }
 
@@ -531,7 +496,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param transport the transport; the node starts and closes it
          */
         public Builder<C, R> transport(Transport transport) {
-            this.transport = Objects.requireNonNull(transport, "transport");
+            options.transport = Objects.requireNonNull(transport, "transport");
             return this;
         }
 
@@ -541,13 +506,13 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param timing the timeouts and intervals
          */
         public Builder<C, R> timing(Timing timing) {
-            this.timing = Objects.requireNonNull(timing, "timing");
+            options.timing = Objects.requireNonNull(timing, "timing");
             return this;
         }
 
         /** Sets the limits on sizes and queues. The default is {@link Limits#defaults}. */
         public Builder<C, R> limits(Limits limits) {
-            this.limits = Objects.requireNonNull(limits, "limits");
+            options.limits = Objects.requireNonNull(limits, "limits");
             return this;
         }
 
@@ -555,7 +520,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * Sets when snapshots are taken and how much of the journal is kept. The default is {@link Retention#defaults}.
          */
         public Builder<C, R> retention(Retention retention) {
-            this.retention = Objects.requireNonNull(retention, "retention");
+            options.retention = Objects.requireNonNull(retention, "retention");
             return this;
         }
 
@@ -568,7 +533,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param version the version, not negative
          */
         public Builder<C, R> version(int version) {
-            this.version = version;
+            options.version = version;
             return this;
         }
 
@@ -581,7 +546,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param priority any number. For example, give a higher priority to a member that is close to most clients
          */
         public Builder<C, R> priority(int priority) {
-            this.priority = priority;
+            options.priority = priority;
             return this;
         }
 
@@ -596,7 +561,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     {@link Timing#electionTimeout}. An fsync that takes longer than the timeout causes an election
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
-            this.syncsOnLoop = forceOnLoop;
+            options.forceOnLoop = forceOnLoop;
             return this;
         }
 
@@ -614,7 +579,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param forgetRefusal whether to clear the marker
          */
         public Builder<C, R> forgetRefusal(boolean forgetRefusal) {
-            this.forgetRefusal = forgetRefusal;
+            options.forgetRefusal = forgetRefusal;
             return this;
         }
 
@@ -635,7 +600,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param address {@code host:port}; port 0 selects any free port
          */
         public Builder<C, R> bind(String address) {
-            this.bind = Objects.requireNonNull(address, "address");
+            options.bind = Objects.requireNonNull(address, "address");
             return this;
         }
 
@@ -645,7 +610,7 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          * @param group a positive id, which must be the same on all members
          */
         public Builder<C, R> group(int group) {
-            this.group = group;
+            options.group = group;
             return this;
         }
 
@@ -666,62 +631,35 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
          *     machine throws
          */
         public PaxosNode<C, R> start() {
-            JoinConfig join = MemberIdentityConfig.completed(joinConfig, zone, allowBootstrap);
-            MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, join, bind);
-            List<String> problems = problems(self);
-            if (!problems.isEmpty() || storage == null || transport == null) {
+            MemberOptions completed = MemberOptionsCheck.completed(options);
+            List<String> problems = problems(completed);
+            if (!problems.isEmpty()) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
-
+            if (stateMachine instanceof WitnessStateMachine) {
+                completed.version = Integer.MAX_VALUE; // A witness supports every application version.
+            }
             return new PaxosNode<>(
-                    NodeStart.launch(new NodeSettings<>(
-                            node,
-                            group,
-                            self.initialMembers(),
-                            self.listensOn(),
-                            storage,
-                            transport,
-                            timing,
-                            limits,
-                            retention,
-                            // A witness supports every application version.
-                            stateMachine instanceof WitnessStateMachine ? Integer.MAX_VALUE : version,
-                            syncsOnLoop,
-                            forgetRefusal,
-                            ListenerGroup.ofNode(listeners),
-                            stateMachine,
-                            commands,
-                            results,
-                            join,
-                            priority)),
-                    stateMachine,
-                    commands,
-                    timing.callDeadline());
+                    new NodeSettings<>(completed, ListenerGroup.ofNode(listeners), stateMachine, commands, results));
         }
 
-        private List<String> problems(MemberIdentityConfig self) {
-            List<String> problems = self.problems(storage, transport);
-            if (stateMachine instanceof WitnessStateMachine
-                    && self.initialMembers().members().size() == 1) {
+        private List<String> problems(MemberOptions options) {
+            boolean isWitness = stateMachine instanceof WitnessStateMachine;
+            List<String> problems = MemberOptionsCheck.problems("node", options);
+            if (isWitness && options.initialMembers().members().size() == 1) {
                 problems.add("a witness cannot bootstrap a cluster alone: at least one member must have a state"
                         + " machine");
             }
-            if (group <= 0) {
-                problems.add("group " + group + " must be positive");
+            if (options.group <= 0) {
+                problems.add("group " + options.group + " must be positive");
             }
-            if (stateMachine instanceof WitnessStateMachine && priority != 0) {
-                problems.add(
-                        "priority " + priority + " has no effect on a witness, which never leads: remove the setting");
+            if (isWitness && options.priority != 0) {
+                problems.add("priority " + options.priority
+                        + " has no effect on a witness, which never leads: remove the setting");
             }
-            if (version < 0) {
-                problems.add("version " + version + " must not be negative");
-            }
-            problems.addAll(self.bindProblems());
-            problems.addAll(MemberIdentityConfig.markerProblems(requireMarker));
-
-            problems.addAll(timing.problems());
-            problems.addAll(limits.problems());
-            problems.addAll(retention.problems());
+            problems.addAll(options.valueProblems());
+            problems.addAll(MemberOptionsCheck.machineProblems(options));
+            problems.addAll(options.sectionProblems());
             return problems;
         }
     }

@@ -15,24 +15,8 @@ import dev.multipaxos.spi.Transport;
  * @param <R> the result type
  */
 public interface GroupConfig<C, R> {
-    /** {@return the member's id} */
-    int node();
-
-    /** {@return the group's id} */
-    int group();
-
-    DurableStorage storage();
-
-    Transport transport();
-
-    Timing timing();
-
-    Limits limits();
-
-    Retention retention();
-
-    /** {@return the application version} */
-    int version();
+    /** {@return the options} A group on a host has the host's options, with its own ids, storage and transport. */
+    MemberOptions options();
 
     StateMachine<C, R> stateMachine();
 
@@ -40,4 +24,39 @@ public interface GroupConfig<C, R> {
 
     /** {@return the codec for results} */
     Codec<R> results();
+
+    /** {@return the member's id} */
+    default int node() {
+        return options().id;
+    }
+
+    /** {@return the group's id} */
+    default int group() {
+        return options().group;
+    }
+
+    default DurableStorage storage() {
+        return options().storage();
+    }
+
+    default Transport transport() {
+        return options().transport();
+    }
+
+    default Timing timing() {
+        return options().timing;
+    }
+
+    default Limits limits() {
+        return options().limits;
+    }
+
+    default Retention retention() {
+        return options().retention;
+    }
+
+    /** {@return the application version} */
+    default int version() {
+        return options().version;
+    }
 }

@@ -9,6 +9,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
@@ -44,7 +45,6 @@ import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
-import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -91,25 +91,13 @@ public final class HostRuntime {
 
     /** Starts a host like {@link #start}, but in the background if the host must first find its cluster. */
     public static Launcher<HostRuntime> launch(HostSettings settings) {
-        JoinConfig join = settings.joinConfig();
+        JoinConfig join = settings.options().joinConfig;
         if (join == null || !join.isAutomatic()) {
             return Launcher.of(start(settings));
         }
         return Launcher.start(
-                new ClusterDiscovery.Settings(
-                        "host",
-                        BootstrapConfig.CATALOG,
-                        join,
-                        settings.bind(),
-                        settings.limits(),
-                        settings.isWitness(),
-                        false),
-                settings.storage(),
-                settings.transport(),
-                new Launcher.Steps<>(
-                        found -> start(settings.identified(found.node(), found.join(), found.transport())),
-                        settings.listener()::stopped,
-                        () -> {}));
+                new ClusterDiscovery.Settings("host", settings.options(), settings.isWitness(), false),
+                new Launcher.Steps<>(found -> start(settings.with(found)), settings.listener()::stopped, () -> {}));
     }
 
     /**
@@ -124,10 +112,9 @@ public final class HostRuntime {
             host.run();
             return host;
         } catch (IOException | RuntimeException e) {
+            int id = settings.options().id;
             throw new PaxosException.StartFailed(
-                    (settings.host() == 0 ? "the host" : "host " + settings.host()) + " cannot start: "
-                            + FileErrors.explain(e),
-                    e);
+                    (id == 0 ? "the host" : "host " + id) + " cannot start: " + FileErrors.explain(e), e);
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -143,8 +130,8 @@ public final class HostRuntime {
      *     released
      */
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
-        Mailbox<HostLoop> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
-        HostTransport transport = new HostTransport(settings.transport(), mailbox);
+        Mailbox<HostLoop> mailbox = new Mailbox<>(settings.options().limits.arrivingBytes());
+        HostTransport transport = new HostTransport(settings.options().transport(), mailbox);
         HostAssembly parts = null;
         try {
             parts = assemble(settings, time, mailbox, transport);
@@ -164,32 +151,26 @@ public final class HostRuntime {
     private static HostAssembly assemble(
             HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
             throws IOException {
+        MemberOptions options = settings.options();
         BatchQueue<JournalWrites> writers = new BatchQueue<>();
-        Throttle throttle = new Throttle(settings.retention().transferBytesPerSecond(), time.nanoTime());
+        Throttle throttle = new Throttle(options.retention.transferBytesPerSecond(), time.nanoTime());
         SharedJournal journal = new SharedJournal(
-                settings.storage(), settings.limits().memoryBytes(), settings.retention(), throttle, writers::wakeUp);
+                options.storage(), options.limits.memoryBytes(), options.retention, throttle, writers::wakeUp);
         Catalog catalog = new Catalog();
+        MemberOptions ofCatalog = options.with(copy -> {
+            copy.storage = journal.forCatalog();
+            copy.transport = transport;
+            copy.retention = settings.nodeRetention();
+            // A witness host runs none of the application's state machines. It can lead the catalog, but its lower
+            // priority makes any other host take over.
+            copy.priority = settings.isWitness() ? -1 : 0;
+        });
         NodeSettings<CatalogCommand, CatalogResult> completed = NodeStart.complete(new NodeSettings<>(
-                settings.host(),
-                BootstrapConfig.CATALOG,
-                settings.membership(),
-                settings.bind(),
-                journal.forCatalog(),
-                transport,
-                settings.timing(),
-                settings.limits(),
-                settings.nodeRetention(),
-                settings.version(),
-                false,
-                settings.forgetsRefusal(),
+                ofCatalog,
                 new NodeListener() {},
                 new CatalogMachine(catalog),
                 CatalogMachine.COMMANDS,
-                CatalogMachine.RESULTS,
-                settings.joinConfig(),
-                // The leader priority. A witness host runs none of the application's state machines. It can lead the
-                // catalog, but its lower priority makes any other host take over.
-                settings.isWitness() ? -1 : 0));
+                CatalogMachine.RESULTS));
         if (completed.node() > HostEntry.ID_MAX) {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");

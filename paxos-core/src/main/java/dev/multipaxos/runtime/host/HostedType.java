@@ -10,6 +10,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
@@ -29,10 +30,8 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.startup.MemberStart;
-import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -63,17 +62,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private static final long COMPARE_MILLIS = 60_000;
 
     private record Config<C, R>(
-            int node,
-            int group,
-            DurableStorage storage,
-            Transport transport,
-            Timing timing,
-            Limits limits,
-            Retention retention,
-            int version,
-            StateMachine<C, R> stateMachine,
-            Codec<C> commands,
-            Codec<R> results)
+            MemberOptions options, StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> results)
             implements GroupConfig<C, R> {}
 
     private final HostAssembly host;
@@ -156,18 +145,15 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             throws StorageException {
         int id = entry.id();
         storage.keep(id);
-        Config<C, R> config = new Config<>(
-                own.member(),
-                id,
-                storage,
-                new GroupTransport(host.self(), id, host.transport()),
-                host.timing(),
-                limits,
-                retention,
-                host.settings().version(),
-                machine,
-                type.commands(),
-                type.answers());
+        MemberOptions options = host.settings().options().with(copy -> {
+            copy.id = own.member();
+            copy.group = id;
+            copy.storage = storage;
+            copy.transport = new GroupTransport(host.self(), id, host.transport());
+            copy.limits = limits;
+            copy.retention = retention;
+        });
+        Config<C, R> config = new Config<>(options, machine, type.commands(), type.answers());
         NodeIdentity catalog = host.catalogNode().identity();
         boolean isRestored =
                 catalog.bootstrapConfig().origin() != null || !entry.seed().equals(GroupEntry.Seed.NONE);
@@ -190,9 +176,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return GroupStart.open(
                 config,
                 MemberStart.of(
-                        GroupBootstrap.of(entry, catalog.bootstrapConfig(), catalog.cluster()),
-                        entry.placements(),
-                        host.settings().forgetsRefusal()),
+                        GroupBootstrap.of(entry, catalog.bootstrapConfig(), catalog.cluster()), entry.placements()),
                 environment.apply(config),
                 wiring,
                 GroupStart.Progress.ignored());
@@ -200,7 +184,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     synchronized BuildFingerprint program(StateMachine<?, ?> machine) {
         if (program == null) {
-            program = BuildFingerprint.of(machine.getClass(), host.settings().version());
+            program = BuildFingerprint.of(machine.getClass(), host.settings().options().version);
         }
         return program;
     }

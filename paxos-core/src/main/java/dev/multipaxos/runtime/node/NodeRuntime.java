@@ -139,8 +139,8 @@ public final class NodeRuntime<C, R> {
 
     /** Starts accepting connections, and connects to the peers. */
     public void listen() throws IOException {
-        environment.listensOn(
-                settings.transport().start(settings.bind(), settings.limits().frameBytes(), group.gate()));
+        environment.listensOn(settings.transport()
+                .start(settings.options().listenAddress(), settings.limits().frameBytes(), group.gate()));
         group.network().addresses().begin();
     }
 

@@ -44,22 +44,14 @@ public final class NodeStart {
         return Launcher.start(
                 new ClusterDiscovery.Settings(
                         "node",
-                        settings.group(),
-                        join,
-                        settings.bind(),
-                        settings.limits(),
+                        settings.options(),
                         settings.stateMachine() instanceof Stateless,
                         settings.stateMachine() instanceof DurableStateMachine),
-                settings.storage(),
-                settings.transport(),
-                new Launcher.Steps<>(
-                        found -> start(settings.identified(found.node(), found.join(), found.transport())),
-                        settings.listener()::stopped,
-                        () -> {
-                            if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
-                                Resources.close(managed, "the state machine");
-                            }
-                        }));
+                new Launcher.Steps<>(found -> start(settings.with(found)), settings.listener()::stopped, () -> {
+                    if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
+                        Resources.close(managed, "the state machine");
+                    }
+                }));
     }
 
     /**
@@ -147,7 +139,7 @@ public final class NodeStart {
             Logger log = LoggerFactory.getLogger(NodeStart.class);
             JoinConfig joinConfig = settings.joinConfig();
             String unreachable = joinConfig == null
-                    ? unreachable(settings.node(), settings.bind(), settings.membership())
+                    ? unreachable(settings.node(), settings.options().listenAddress(), settings.membership())
                     : unreachable(joinConfig.address(), joinConfig.seeds());
             if (!unreachable.isEmpty()) {
                 log.warn(unreachable);

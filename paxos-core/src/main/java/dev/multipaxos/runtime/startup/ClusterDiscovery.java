@@ -6,10 +6,10 @@ import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.PeerText;
@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -51,26 +52,14 @@ public final class ClusterDiscovery {
      * The settings that discovery needs.
      *
      * @param kind "node" or "host", for messages
+     * @param options the options of a member that bootstraps or joins automatically
      * @param hasOpenStore whether the state machine has already opened its own store
      */
-    public record Settings(
-            String kind,
-            int group,
-            JoinConfig join,
-            String bind,
-            Limits limits,
-            boolean isWitness,
-            boolean hasOpenStore) {}
-
-    /**
-     * The identity with which to start.
-     *
-     * @param node the id; 0 if the directory has one
-     * @param transport the transport, which may already be running
-     */
-    public record Identity(int node, JoinConfig join, Transport transport) {}
+    public record Settings(String kind, MemberOptions options, boolean isWitness, boolean hasOpenStore) {}
 
     private final Settings settings;
+    private final MemberOptions options;
+    private final JoinConfig joinConfig;
     private final EmptyDirectory directory;
     private final List<String> listed;
     private final DiscoveryResponse.Empty self;
@@ -87,41 +76,42 @@ public final class ClusterDiscovery {
     private volatile String reason = "it is contacting the listed addresses";
 
     /** {@return the discovery, which has bound the port; null if the directory has been used before} */
-    public static @Nullable ClusterDiscovery begin(
-            Settings settings, DurableStorage storage, Transport transport, TimeSource time) throws IOException {
+    public static @Nullable ClusterDiscovery begin(Settings settings, TimeSource time) throws IOException {
+        DurableStorage storage = settings.options().storage();
         if (!EmptyDirectory.isEmpty(storage)) {
             return null;
         }
         EmptyDirectory directory = new EmptyDirectory(storage);
         try {
-            return new ClusterDiscovery(settings, directory, transport, time);
+            return new ClusterDiscovery(settings, directory, time);
         } catch (Throwable failure) {
             directory.release();
             throw failure;
         }
     }
 
-    private ClusterDiscovery(Settings settings, EmptyDirectory directory, Transport unstarted, TimeSource time)
-            throws IOException {
-        JoinConfig join = settings.join();
-        Limits limits = settings.limits();
+    private ClusterDiscovery(Settings settings, EmptyDirectory directory, TimeSource time) throws IOException {
         this.settings = settings;
+        this.options = settings.options();
+        this.joinConfig = Objects.requireNonNull(options.joinConfig);
+        Limits limits = options.limits;
         this.directory = directory;
-        this.listed = join.seeds().stream().map(Address::plain).sorted().toList();
-        String shared = (settings.group() == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + settings.group())
+        this.listed = joinConfig.seeds().stream().map(Address::plain).sorted().toList();
+        String shared = (options.group == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + options.group)
                 + " at " + listed + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes()
                 + ", frameBytes " + limits.frameBytes()
-                + (join.allowsBootstrap() ? "" : DiscoveryRules.NO_BOOTSTRAP);
+                + (joinConfig.allowsBootstrap() ? "" : DiscoveryRules.NO_BOOTSTRAP);
         this.self = new DiscoveryResponse.Empty(
-                join.cluster(),
-                Address.plain(join.address()),
-                unstarted.certifiedNode(),
+                joinConfig.cluster(),
+                Address.plain(joinConfig.address()),
+                options.transport().certifiedNode(),
                 shared,
-                join.zone(),
+                joinConfig.zone(),
                 settings.isWitness());
-        this.responder = new DiscoveryResponder(settings.group(), self, directory, this::reason, time);
-        this.transport = new EarlyTransport(unstarted, settings.bind(), limits.frameBytes(), responder);
-        this.requests = new DiscoveryRequests(transport, settings.group(), self.address());
+        this.responder = new DiscoveryResponder(options.group, self, directory, this::reason, time);
+        this.transport =
+                new EarlyTransport(options.transport(), options.listenAddress(), limits.frameBytes(), responder);
+        this.requests = new DiscoveryRequests(transport, options.group, self.address());
         this.startNanos = time.nanoTime();
         this.roundNanos = startNanos;
         this.polledNanos = startNanos;
@@ -138,7 +128,7 @@ public final class ClusterDiscovery {
                 .node(0)
                 .cluster(self.cluster())
                 .addresses(Map.of(0, self.address()))
-                .group(settings.group())
+                .group(options.group)
                 .port(transport.port())
                 .bootCount(0)
                 .joining(reason)
@@ -152,30 +142,31 @@ public final class ClusterDiscovery {
     }
 
     /**
-     * {@return the identity; null while the node must wait}
+     * {@return the options with which to start; null while the node must wait} Their id is 0 if the directory has one,
+     * and their transport is already running.
      *
      * @throws IOException if the directory cannot be read, or the node cannot use the data that has appeared in it
      */
-    public @Nullable Identity poll(long nowNanos) throws IOException {
-        Identity found = advance(nowNanos);
+    public @Nullable MemberOptions poll(long nowNanos) throws IOException {
+        MemberOptions found = advance(nowNanos);
         if (found == null) {
             return null;
         }
-        Identity identity = directory.isStillEmpty() ? found : resumed();
+        MemberOptions identified = directory.isStillEmpty() ? found : resumed();
         directory.release();
-        return identity;
+        return identified;
     }
 
-    private Identity resumed() throws IOException {
+    private MemberOptions resumed() throws IOException {
         if (settings.hasOpenStore()) {
             throw new IOException(directory + " was empty at the start and has data now, but the state machine opened"
                     + " its store before that. Restart the process, and mount its volumes before it starts");
         }
         reason = "data has appeared in its directory, and it is starting from that data";
-        return new Identity(0, settings.join(), transport);
+        return options.with(copy -> copy.transport = transport);
     }
 
-    private @Nullable Identity advance(long nowNanos) throws IOException {
+    private @Nullable MemberOptions advance(long nowNanos) throws IOException {
         // Time in which the process was paused does not count as listening.
         listenedNanos += Math.min(nowNanos - polledNanos, PAUSE_NANOS_MIN);
         polledNanos = nowNanos;
@@ -198,12 +189,12 @@ public final class ClusterDiscovery {
         return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
     }
 
-    private @Nullable Identity evaluate(boolean isComplete, long nowNanos) throws WireException {
+    private @Nullable MemberOptions evaluate(boolean isComplete, long nowNanos) throws WireException {
         Map<String, DiscoveryRequests.Outcome> outcomes = new TreeMap<>();
         round.forEach((address, request) -> outcomes.put(
                 address, request.getNow(new DiscoveryRequests.Outcome(null, address + " has not responded"))));
         DiscoveryRules.Decision decision =
-                new DiscoveryRules(settings.group(), settings.limits(), self, listed, outcomes).decide();
+                new DiscoveryRules(options.group, options.limits, self, listed, outcomes).decide();
         if (isComplete || decision instanceof DiscoveryRules.Join) {
             isInRound = false;
             roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - startNanos) / 20);
@@ -223,14 +214,14 @@ public final class ClusterDiscovery {
                         bootstrap.node(),
                         PeerText.quoted(self.cluster()),
                         listed);
-                return identity(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
+                return identified(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
             }
             reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
         }
         return null;
     }
 
-    private @Nullable Identity onId(DiscoveryRequests.Outcome outcome) {
+    private @Nullable MemberOptions onId(DiscoveryRequests.Outcome outcome) {
         idRequest = null;
         String problem = outcome.response() == null ? outcome.failure() : "the member has restarted";
         if (outcome.response() instanceof DiscoveryResponse.Initialized member
@@ -244,13 +235,16 @@ public final class ClusterDiscovery {
         return null;
     }
 
-    private Identity joined(int node, DiscoveryResponse.Initialized member) {
+    private MemberOptions joined(int node, DiscoveryResponse.Initialized member) {
         LOG.info("{} {} joins the running cluster {}", settings.kind(), node, PeerText.quoted(self.cluster()));
-        return identity(node, member.view().bootstrapRecord(), member.view().contacts());
+        return identified(node, member.view().bootstrapRecord(), member.view().contacts());
     }
 
-    private Identity identity(int node, Bytes bootstrapRecord, List<Contact> contacts) {
+    private MemberOptions identified(int node, Bytes bootstrapRecord, List<Contact> contacts) {
         reason = "it has id " + node + " and is initializing its directory";
-        return new Identity(node, settings.join().found(bootstrapRecord, contacts), transport);
+        return options.with(copy -> {
+            copy.join(node, joinConfig.found(bootstrapRecord, contacts));
+            copy.transport = transport;
+        });
     }
 }

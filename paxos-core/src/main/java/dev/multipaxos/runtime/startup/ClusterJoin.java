@@ -123,8 +123,8 @@ public final class ClusterJoin {
     }
 
     private <C, R> NodeSettings<C, R> querySeeds(NodeSettings<C, R> raw) throws IOException {
-        EarlyTransport transport =
-                new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes(), null);
+        EarlyTransport transport = new EarlyTransport(
+                raw.transport(), raw.options().listenAddress(), raw.limits().frameBytes(), null);
         try {
             ClientMessage.Description cluster = querySeeds(transport);
             int node = raw.node() == 0 ? chooseId(transport, cluster) : raw.node();
@@ -252,27 +252,15 @@ public final class ClusterJoin {
                 .withAlpha(bootstrapConfig.alpha())
                 .withValueBytes(Math.max(raw.limits().valueBytes(), bootstrapConfig.valueBytesMax()))
                 .withFrameBytes(Math.max(raw.limits().frameBytes(), bootstrapConfig.frameBytesMax()));
-        return new NodeSettings<>(
-                node,
-                raw.group(),
-                bootstrapConfig.quorumSystem().equals("majority")
-                        ? initialMembers
-                        : initialMembers.withQuorums(bootstrapConfig.phase1(), bootstrapConfig.phase2()),
-                raw.bind(),
-                raw.storage(),
-                transport,
-                raw.timing(),
-                limits,
-                raw.retention(),
-                raw.version(),
-                raw.forcesOnLoop(),
-                raw.forgetsRefusal(),
-                raw.listener(),
-                raw.stateMachine(),
-                raw.commands(),
-                raw.results(),
-                joinConfig.found(bootstrapRecord, contacts),
-                raw.priority());
+        return raw.with(raw.options().with(copy -> {
+            copy.id = node;
+            copy.membership = bootstrapConfig.quorumSystem().equals("majority")
+                    ? initialMembers
+                    : initialMembers.withQuorums(bootstrapConfig.phase1(), bootstrapConfig.phase2());
+            copy.joinConfig = joinConfig.found(bootstrapRecord, contacts);
+            copy.transport = transport;
+            copy.limits = limits;
+        }));
     }
 
     /**

@@ -3,11 +3,10 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
@@ -33,13 +32,12 @@ public final class Launcher<T> {
     /**
      * The steps that differ between nodes and hosts.
      *
-     * @param start starts the runtime, or throws
+     * @param start starts the runtime with the options that the discovery has completed, or throws
      * @param failed notifies the application that a start in the background has failed
      * @param abandoned releases the application's resources if {@code start} is never called
      * @param <T> the type of the runtime
      */
-    public record Steps<T>(
-            Function<ClusterDiscovery.Identity, T> start, Consumer<Throwable> failed, Runnable abandoned) {}
+    public record Steps<T>(Function<MemberOptions, T> start, Consumer<Throwable> failed, Runnable abandoned) {}
 
     private final DeferredRuntime<T> runtime;
     private final @Nullable ClusterDiscovery discovery;
@@ -64,14 +62,13 @@ public final class Launcher<T> {
      *
      * @throws PaxosException.StartFailed if the directory cannot be read or the address cannot be bound
      */
-    public static <T> Launcher<T> start(
-            ClusterDiscovery.Settings settings, DurableStorage storage, Transport transport, Steps<T> steps) {
+    public static <T> Launcher<T> start(ClusterDiscovery.Settings settings, Steps<T> steps) {
         ClusterDiscovery discovery;
         boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
             ProtocolBuffers.check();
-            transport.check();
-            discovery = ClusterDiscovery.begin(settings, storage, transport, TimeSource.SYSTEM);
+            settings.options().transport().check();
+            discovery = ClusterDiscovery.begin(settings, TimeSource.SYSTEM);
         } catch (IOException e) {
             steps.abandoned().run();
             throw new PaxosException.StartFailed(
@@ -80,9 +77,9 @@ public final class Launcher<T> {
             InterruptFlag.restore(interrupted);
         }
         if (discovery == null) {
-            return of(steps.start().apply(new ClusterDiscovery.Identity(0, settings.join(), transport)));
+            return of(steps.start().apply(settings.options()));
         }
-        Launcher<T> launcher = new Launcher<>(settings.limits().pendingCalls(), discovery);
+        Launcher<T> launcher = new Launcher<>(settings.options().limits.pendingCalls(), discovery);
         Thread thread = new Thread(() -> launcher.run(settings.kind(), discovery, steps), "paxos-start");
         thread.setDaemon(false);
         thread.start();
@@ -90,12 +87,12 @@ public final class Launcher<T> {
     }
 
     private void run(String kind, ClusterDiscovery search, Steps<T> steps) {
-        ClusterDiscovery.Identity identity = null;
+        MemberOptions found = null;
         Throwable failure = null;
         try {
-            identity = awaitIdentity(kind, search);
-            if (identity != null) {
-                T started = steps.start().apply(identity);
+            found = awaitDiscovery(kind, search);
+            if (found != null) {
+                T started = steps.start().apply(found);
                 runtime.publish(started);
                 decided.complete(true);
                 runtime.started(started);
@@ -108,7 +105,7 @@ public final class Launcher<T> {
         try {
             runtime.stopped(failure);
             search.close();
-            if (identity == null) {
+            if (found == null) {
                 steps.abandoned().run();
             }
         } finally {
@@ -119,14 +116,14 @@ public final class Launcher<T> {
         }
     }
 
-    /** {@return the identity that the discovery has found for this process; null if the start was cancelled} */
-    private ClusterDiscovery.@Nullable Identity awaitIdentity(String kind, ClusterDiscovery search) throws IOException {
+    /** {@return the options with which this process starts; null if the start was cancelled} */
+    private @Nullable MemberOptions awaitDiscovery(String kind, ClusterDiscovery search) throws IOException {
         WaitLogSchedule schedule = new WaitLogSchedule(System.nanoTime());
         while (!isCancelled) {
             long nowNanos = System.nanoTime();
-            ClusterDiscovery.Identity identity = search.poll(nowNanos);
-            if (identity != null) {
-                return identity;
+            MemberOptions found = search.poll(nowNanos);
+            if (found != null) {
+                return found;
             }
             String reason = search.reason();
             Level level = schedule.due(reason, nowNanos);

@@ -19,8 +19,6 @@ import java.util.List;
  *     replicas that the catalog lists, without addresses
  * @param address the member's advertised address; empty if the member is reached through its host
  * @param zone the member's zone; empty if it has none
- * @param priority the leader priority
- * @param forgetsRefusal whether to start even if this data directory has recorded that the other members refused it
  * @param cluster the name of the cluster if the member joins automatically; otherwise empty
  * @param listed the address list of a member that joins automatically; otherwise empty
  */
@@ -30,8 +28,6 @@ public record MemberStart(
         List<Contact> contacts,
         String address,
         String zone,
-        int priority,
-        boolean forgetsRefusal,
         String cluster,
         List<String> listed) {
 
@@ -46,10 +42,8 @@ public record MemberStart(
                 BootstrapCheck.of(settings),
                 join != null,
                 join == null ? List.of() : join.contacts(),
-                settings.address(),
-                settings.zone(),
-                settings.priority(),
-                settings.forgetsRefusal(),
+                settings.options().address(),
+                settings.options().memberZone(),
                 join == null ? "" : join.cluster(),
                 join != null && join.isAutomatic() ? join.seeds() : List.of());
     }
@@ -59,11 +53,11 @@ public record MemberStart(
      *
      * @param replicas the group's current replicas
      */
-    public static MemberStart of(BootstrapConfig bootstrap, List<Placement> replicas, boolean forgetsRefusal) {
+    public static MemberStart of(BootstrapConfig bootstrap, List<Placement> replicas) {
         List<Contact> members = replicas.stream()
                 .map(replica -> new Contact(replica.member(), "", 0))
                 .toList();
-        return new MemberStart(BootstrapCheck.of(bootstrap), true, members, "", "", 0, forgetsRefusal, "", List.of());
+        return new MemberStart(BootstrapCheck.of(bootstrap), true, members, "", "", "", List.of());
     }
 
     ReplacementAdvice advice() {

@@ -164,7 +164,7 @@ public final class StorageRecovery {
                 .reading(BootstrapCheck.levels(settings, bootstrapCheck.record()))
                 .at(
                         start.address(),
-                        start.priority(),
+                        settings.options().priority,
                         settings.stateMachine() instanceof Stateless ? Contact.Kind.WITNESS : Contact.Kind.STATE,
                         start.zone());
         checkVotes(durable);
@@ -218,7 +218,7 @@ public final class StorageRecovery {
         try {
             Requirement requirement = Requirement.decode(required);
             execution.levels().check("Its storage", requirement.levels());
-            if (!requirement.refusal().isEmpty() && !start.forgetsRefusal()) {
+            if (!requirement.refusal().isEmpty() && !settings.options().forgetRefusal) {
                 String member = start.advice() == ReplacementAdvice.NODE ? "node" : "host";
                 if (requirement.differs()) {
                     throw new StorageRefused(

@@ -3,13 +3,11 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -58,27 +56,15 @@ class ClocksTest {
                 return wall;
             }
         };
+        MemberOptions options = new MemberOptions();
+        options.id = 1;
+        options.membership = Membership.of("1=one:1");
+        options.bind = "one:1";
+        options.storage = storage;
+        options.transport = new LocalNetwork(1).transport(1);
         try {
             return SteppedNode.start(
-                    new NodeSettings<>(
-                            1,
-                            1,
-                            Membership.of("1=one:1"),
-                            "one:1",
-                            storage,
-                            new LocalNetwork(1).transport(1),
-                            Timing.defaults(),
-                            Limits.defaults(),
-                            Retention.defaults(),
-                            0,
-                            false,
-                            false,
-                            new NodeListener() {},
-                            new Clock(),
-                            Codec.int64(),
-                            Codec.int64(),
-                            null,
-                            0),
+                    new NodeSettings<>(options, new NodeListener() {}, new Clock(), Codec.int64(), Codec.int64()),
                     new Wiring() {
                         @Override
                         public TimeSource time() {

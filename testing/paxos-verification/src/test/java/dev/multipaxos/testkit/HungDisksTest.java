@@ -9,17 +9,15 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Retention;
-import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -243,26 +241,15 @@ class HungDisksTest {
                 return System.currentTimeMillis();
             }
         };
+        MemberOptions options = new MemberOptions();
+        options.id = LONE_NODE;
+        options.membership = Membership.of(List.of(new Member(LONE_NODE, "lone:1")));
+        options.bind = "lone:1";
+        options.storage = storage;
+        options.transport = new LocalNetwork(1).transport(LONE_NODE);
+        options.forceOnLoop = true;
         NodeRuntime<Long, Long> node = NodeRuntime.open(
-                new NodeSettings<>(
-                        LONE_NODE,
-                        1,
-                        Membership.of(List.of(new Member(LONE_NODE, "lone:1"))),
-                        "lone:1",
-                        storage,
-                        new LocalNetwork(1).transport(LONE_NODE),
-                        Timing.defaults(),
-                        Limits.defaults(),
-                        Retention.defaults(),
-                        0,
-                        true,
-                        false,
-                        new NodeListener() {},
-                        new Counter(),
-                        Codec.int64(),
-                        Codec.int64(),
-                        null,
-                        0),
+                new NodeSettings<>(options, new NodeListener() {}, new Counter(), Codec.int64(), Codec.int64()),
                 new Wiring() {
                     @Override
                     public TimeSource time() {

@@ -3,11 +3,9 @@ package dev.multipaxos.testkit;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.Retention;
-import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.node.SteppedNode;
@@ -126,25 +124,14 @@ final class ShortSessionService implements AutoCloseable {
 
     private void start(int id) throws Exception {
         CountsWithLogTime machine = new CountsWithLogTime();
-        NodeSettings<Long, Long> settings = new NodeSettings<>(
-                id,
-                1,
-                relays.membership(),
-                relays.port(id),
-                requireNonNull(disks.get(id)),
-                NettyTransport.tcp(NettyOptions.defaults().withPingInterval(Duration.ofMillis(500))),
-                Timing.defaults(),
-                Limits.defaults(),
-                Retention.defaults(),
-                0,
-                false,
-                false,
-                new NodeListener() {},
-                machine,
-                Codec.int64(),
-                Codec.int64(),
-                null,
-                0);
+        MemberOptions options = new MemberOptions();
+        options.id = id;
+        options.membership = relays.membership();
+        options.bind = relays.port(id);
+        options.storage = requireNonNull(disks.get(id));
+        options.transport = NettyTransport.tcp(NettyOptions.defaults().withPingInterval(Duration.ofMillis(500)));
+        NodeSettings<Long, Long> settings =
+                new NodeSettings<>(options, new NodeListener() {}, machine, Codec.int64(), Codec.int64());
         SessionRules standard = SessionRules.STANDARD;
         SessionRules shortSessions =
                 new SessionRules(SESSION_MILLIS, standard.window(), standard.sessionsMax(), standard.resultBytesMax());

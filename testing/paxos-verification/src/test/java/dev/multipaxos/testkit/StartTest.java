@@ -97,6 +97,16 @@ class StartTest {
         }
     }
 
+    @Test
+    void a_change_to_the_builder_does_not_affect_the_running_node() {
+        PaxosNode.Builder<Long, Long> builder = node().version(1);
+        try (PaxosNode<Long, Long> node = builder.start()) {
+            builder.version(2);
+            assertServes(node, 1);
+            assertThat(node.status().membership().ownVersion()).isEqualTo(1);
+        }
+    }
+
     // ---- retries
 
     /**

@@ -6,6 +6,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -59,25 +60,19 @@ final class IsolatedNode {
             throws IOException {
         NoTransport transport = new NoTransport();
         long offsetNanos = random.nextInt(Integer.MAX_VALUE); // no two processes start at the same instant
-        NodeSettings<Bytes, Bytes> settings = new NodeSettings<>(
-                id,
-                1,
-                swarm.membership(),
-                "isolated",
-                storage(disk),
-                transport,
-                swarm.timing(),
-                swarm.limits(upgrades),
-                swarm.retention(),
-                VERSION,
-                false,
-                false,
-                new NodeListener() {},
-                machine,
-                Codec.bytes(),
-                Codec.bytes(),
-                new JoinConfig("", bootstrapRecord, List.of(), List.of(), swarm.zone(id)),
-                0);
+        MemberOptions options = new MemberOptions();
+        options.id = id;
+        options.membership = swarm.membership();
+        options.bind = "isolated";
+        options.storage = storage(disk);
+        options.transport = transport;
+        options.timing = swarm.timing();
+        options.limits = swarm.limits(upgrades);
+        options.retention = swarm.retention();
+        options.version = VERSION;
+        options.joinConfig = new JoinConfig("", bootstrapRecord, List.of(), List.of(), swarm.zone(id));
+        NodeSettings<Bytes, Bytes> settings =
+                new NodeSettings<>(options, new NodeListener() {}, machine, Codec.bytes(), Codec.bytes());
         try {
             SteppedNode<Bytes, Bytes> node = SteppedNode.start(settings, new Wiring() {
                 @Override

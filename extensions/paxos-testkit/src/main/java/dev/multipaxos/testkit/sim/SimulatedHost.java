@@ -9,6 +9,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
@@ -238,24 +239,19 @@ abstract class SimulatedHost extends SimulatedProcess {
                 onGroupLeft(store);
             }
         };
+        MemberOptions options = new MemberOptions();
+        options.id = id;
+        options.membership = joinConfig == null ? world.initialMembers() : Membership.of(List.of());
+        options.joinConfig = joinConfig;
+        options.bind = "any:1";
+        options.storage = new ObservedHostStorage(files, this::part, this::onCompaction);
+        options.transport = transport();
+        options.timing = world.timing;
+        options.limits = world.limits;
+        options.retention = world.retention;
+        options.groupsMax = GROUPS_MAX;
         return new HostSettings(
-                id,
-                joinConfig == null ? world.initialMembers() : Membership.of(List.of()),
-                joinConfig,
-                "any:1",
-                new ObservedHostStorage(files, this::part, this::onCompaction),
-                transport(),
-                world.timing,
-                world.limits,
-                world.retention,
-                0,
-                types(),
-                GROUPS_MAX,
-                listener,
-                null,
-                world.zones.getOrDefault(id, ""),
-                world.witnesses.contains(id),
-                false);
+                options, types(), listener, null, world.zones.getOrDefault(id, ""), world.witnesses.contains(id));
     }
 
     private void onCompaction(long copied) {

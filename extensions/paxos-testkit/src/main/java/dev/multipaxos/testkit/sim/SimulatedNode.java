@@ -12,6 +12,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.DurableStorage;
@@ -333,30 +334,26 @@ final class SimulatedNode extends SimulatedProcess {
         SimulatedListener newListener = new SimulatedListener(this, observer);
         listener = newListener;
         try {
+            StateMachine<Bytes, Bytes> outermost = swarm.isWitness(id)
+                    ? new SimulatedWitness(restarted)
+                    : OutermostMachine.of(restarted, facts.snapshots()::isStored, disk);
+            MemberOptions options = new MemberOptions();
+            options.id = id;
+            options.membership = swarm.membership();
+            options.bind = "simulated";
+            options.storage = storage;
+            options.transport = connections;
+            options.timing = swarm.timing();
+            options.limits = swarm.limits(upgrades);
+            options.retention = swarm.retention();
+            options.version = version;
+            options.forceOnLoop = alwaysSyncsOnLoop();
+            options.joinConfig = stranger == null || !swarm.isInitialMember(id)
+                    ? simulation.changes().joinConfig(id, storage)
+                    : null;
+            options.priority = priority();
             running = SteppedNode.start(
-                    new NodeSettings<>(
-                            id,
-                            1,
-                            swarm.membership(),
-                            "simulated",
-                            storage,
-                            connections,
-                            swarm.timing(),
-                            swarm.limits(upgrades),
-                            swarm.retention(),
-                            version,
-                            alwaysSyncsOnLoop(),
-                            false,
-                            newListener,
-                            swarm.isWitness(id)
-                                    ? new SimulatedWitness(restarted)
-                                    : OutermostMachine.of(restarted, facts.snapshots()::isStored, disk),
-                            commands(),
-                            Codec.bytes(),
-                            stranger == null || !swarm.isInitialMember(id)
-                                    ? simulation.changes().joinConfig(id, storage)
-                                    : null,
-                            priority()),
+                    new NodeSettings<>(options, newListener, outermost, commands(), Codec.bytes()),
                     new SimulatedWiring(
                             this, swarm, simulation.faultHook(), invariantChecker, facts, restarted, observer));
         } catch (StorageException | SimulatedDisk.PowerLost | SimulatedPowerLoss e) {

@@ -41,7 +41,6 @@ class ConfigurationPageTest {
             Map.entry("join", List.of("joinConfig")),
             Map.entry("cluster", List.of("joinConfig")),
             Map.entry("listener", List.of("listeners")),
-            Map.entry("forceOnLoop", List.of("forcesOnLoop")),
             Map.entry("withQuorums", List.of("phase1", "phase2")),
             Map.entry("withZones", List.of("zones")),
             Map.entry("withReconnect", List.of("reconnectMin", "reconnectMax")),

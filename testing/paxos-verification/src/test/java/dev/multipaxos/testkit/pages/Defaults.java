@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.pages;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosNode;
 import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,9 +43,12 @@ final class Defaults {
         return isUnset ? UNSET : value;
     }
 
-    /** {@return the initial value of a builder's field} */
+    /** {@return the initial value of a field of a builder, or of the options that a node's builder holds} */
     static Object ofBuilder(Class<?> builder, String field) throws ReflectiveOperationException, IOException {
-        String declared = found(builder, "class Builder.*?private ([^;=]* " + field + "(?: = [^;]+)?);");
+        String declaration = " ([^;=\\n]* " + field + "(?: = [^;]+)?);";
+        String declared = builder == PaxosNode.Builder.class && !field.equals("listeners")
+                ? found("MemberOptions", "public" + declaration)
+                : found(builder, "class Builder.*?private" + declaration);
         int equals = declared.indexOf(" = ");
         if (equals >= 0 && !declared.endsWith("\"\"")) {
             return value(declared.substring(equals + 3));

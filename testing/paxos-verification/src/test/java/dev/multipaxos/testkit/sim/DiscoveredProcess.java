@@ -6,7 +6,6 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Members;
-import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
@@ -16,6 +15,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.HostRuntime;
@@ -59,7 +59,6 @@ class DiscoveredProcess<C, R> {
     final Config config;
     final boolean isHost;
     final Application<C, R> application;
-    private final boolean forgetsRefusal;
     private final AddressNetwork network;
     private final AddressNetwork.Endpoint transport;
     private final FileStorage storage;
@@ -77,7 +76,6 @@ class DiscoveredProcess<C, R> {
             boolean forgetsRefusal,
             AddressNetwork network,
             SplittableRandom random) {
-        this.forgetsRefusal = forgetsRefusal;
         this.application = application;
         this.config = config;
         this.isHost = application.machine() == null;
@@ -85,7 +83,8 @@ class DiscoveredProcess<C, R> {
         this.transport = network.new Endpoint();
         this.storage =
                 FileStorage.on(config.disk(), Runnable::run, random::nextLong).withSegmentBytes(32 << 10);
-        JoinConfig join = new JoinConfig(
+        MemberOptions options = new MemberOptions();
+        options.joinConfig = new JoinConfig(
                 config.address(),
                 Bytes.EMPTY,
                 List.of(),
@@ -93,31 +92,40 @@ class DiscoveredProcess<C, R> {
                 isHost ? "" : config.zone(),
                 "meta",
                 config.allowsBootstrap());
+        options.group = isHost ? BootstrapConfig.CATALOG : 1;
+        options.bind = bind;
+        options.storage = storage;
+        options.transport = transport;
+        options.timing = application.timing();
+        options.limits = application.limits();
+        options.retention = TRIMS_OFTEN;
+        options.forgetRefusal = forgetsRefusal;
+        options.groupsMax = 100;
         guarded(() -> {
-            discovery = ClusterDiscovery.begin(
-                    new ClusterDiscovery.Settings(
-                            "process",
-                            isHost ? BootstrapConfig.CATALOG : 1,
-                            join,
-                            bind,
-                            application.limits(),
-                            false,
-                            false),
-                    storage,
-                    transport,
-                    network);
+            discovery =
+                    ClusterDiscovery.begin(new ClusterDiscovery.Settings("process", options, false, false), network);
             if (discovery == null) {
-                open(new ClusterDiscovery.Identity(0, join, transport));
+                open(options);
             }
         });
     }
 
-    private void open(ClusterDiscovery.Identity found) throws IOException {
+    private void open(MemberOptions found) throws IOException {
         discovery = null;
+        MemberOptions options = found.with(copy -> copy.bind = config.address());
         if (isHost) {
-            host = HostRuntime.open(hostSettings(found), network);
+            host = HostRuntime.open(
+                    new HostSettings(
+                            options, List.of(application.type()), new HostListener() {}, null, config.zone(), false),
+                    network);
         } else {
-            node = SteppedNode.start(NodeStart.complete(nodeSettings(found)), new Wiring() {
+            NodeSettings<C, R> settings = new NodeSettings<>(
+                    options,
+                    new NodeListener() {},
+                    requireNonNull(application.machine()),
+                    application.type().commands(),
+                    application.type().answers());
+            node = SteppedNode.start(NodeStart.complete(settings), new Wiring() {
                 @Override
                 public TimeSource time() {
                     return network;
@@ -126,56 +134,13 @@ class DiscoveredProcess<C, R> {
         }
     }
 
-    private NodeSettings<C, R> nodeSettings(ClusterDiscovery.Identity found) {
-        return new NodeSettings<>(
-                found.node(),
-                1,
-                Membership.of(List.of()),
-                config.address(),
-                storage,
-                found.transport(),
-                application.timing(),
-                application.limits(),
-                TRIMS_OFTEN,
-                0,
-                false,
-                forgetsRefusal,
-                new NodeListener() {},
-                requireNonNull(application.machine()),
-                application.type().commands(),
-                application.type().answers(),
-                found.join(),
-                0);
-    }
-
-    private HostSettings hostSettings(ClusterDiscovery.Identity found) {
-        return new HostSettings(
-                found.node(),
-                Membership.of(List.of()),
-                found.join(),
-                config.address(),
-                storage,
-                found.transport(),
-                application.timing(),
-                application.limits(),
-                TRIMS_OFTEN,
-                0,
-                List.of(application.type()),
-                100,
-                new HostListener() {},
-                null,
-                config.zone(),
-                false,
-                forgetsRefusal);
-    }
-
     // ---- steps
 
     /** Does all the work that is due. */
     void step() {
         guarded(() -> {
             if (discovery != null) {
-                ClusterDiscovery.Identity found = discovery.poll(network.nanoTime());
+                MemberOptions found = discovery.poll(network.nanoTime());
                 if (found != null) {
                     open(found);
                 }

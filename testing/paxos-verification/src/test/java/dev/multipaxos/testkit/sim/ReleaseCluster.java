@@ -9,10 +9,10 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
@@ -66,49 +66,21 @@ final class ReleaseCluster {
             SimulatedDisk disk = disks.computeIfAbsent(id, none -> new SimulatedDisk("disk"));
             FileStorage storage =
                     FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(64 << 10);
+            MemberOptions options = new MemberOptions();
+            options.member(id, membership);
+            options.bind = address(id);
+            options.storage = storage;
+            options.transport = transport(level);
+            options.limits = LIMITS;
+            options.version = version;
             if (kind == Kind.HOSTS) {
+                options.groupsMax = 10;
                 host = HostRuntime.open(
-                        new HostSettings(
-                                id,
-                                membership,
-                                null,
-                                address(id),
-                                storage,
-                                transport(level),
-                                Timing.defaults(),
-                                LIMITS,
-                                Retention.defaults(),
-                                version,
-                                List.of(type),
-                                10,
-                                new HostListener() {},
-                                null,
-                                "",
-                                false,
-                                false),
-                        network);
+                        new HostSettings(options, List.of(type), new HostListener() {}, null, "", false), network);
                 return;
             }
             node = SteppedNode.start(
-                    new NodeSettings<>(
-                            id,
-                            1,
-                            membership,
-                            address(id),
-                            storage,
-                            transport(level),
-                            Timing.defaults(),
-                            LIMITS,
-                            Retention.defaults(),
-                            version,
-                            false,
-                            false,
-                            new NodeListener() {},
-                            machines.get(),
-                            Codec.int64(),
-                            Codec.int64(),
-                            null,
-                            0),
+                    new NodeSettings<>(options, new NodeListener() {}, machines.get(), Codec.int64(), Codec.int64()),
                     new Wiring() {
                         @Override
                         public TimeSource time() {

@@ -8,6 +8,7 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
@@ -48,26 +49,17 @@ final class ResourceHost extends ResourceProcess {
                 cluster.found(new AssertionError("group " + group + " stops on host " + id(), cause));
             }
         };
-        runtime = HostRuntime.open(
-                new HostSettings(
-                        id(),
-                        cluster.membership(),
-                        null,
-                        "any:1",
-                        disk,
-                        transport(),
-                        cluster.timing,
-                        cluster.limits,
-                        cluster.retention,
-                        0,
-                        List.of(type),
-                        GROUPS_MAX,
-                        listener,
-                        null,
-                        "",
-                        false,
-                        false),
-                clock());
+        MemberOptions options = new MemberOptions();
+        options.id = id();
+        options.membership = cluster.membership();
+        options.bind = "any:1";
+        options.storage = disk;
+        options.transport = transport();
+        options.timing = cluster.timing;
+        options.limits = cluster.limits;
+        options.retention = cluster.retention;
+        options.groupsMax = GROUPS_MAX;
+        runtime = HostRuntime.open(new HostSettings(options, List.of(type), listener, null, "", false), clock());
         for (WorkerPool pool : runtime.crews()) {
             if (pool.name().equals("apply")) {
                 addApplyThread(pool::hasWork, pool::work);

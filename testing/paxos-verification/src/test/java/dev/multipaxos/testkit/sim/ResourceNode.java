@@ -7,6 +7,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -32,26 +33,23 @@ final class ResourceNode extends ResourceProcess {
 
     @Override
     void open(DurableStorage disk) throws IOException {
+        MemberOptions options = new MemberOptions();
+        options.id = id();
+        options.membership = cluster.membership();
+        options.bind = "any:1";
+        options.storage = disk;
+        options.transport = transport();
+        options.timing = cluster.timing;
+        options.limits = cluster.limits;
+        options.retention = cluster.retention;
+        options.priority = priority;
         SteppedNode<Bytes, Long> started = SteppedNode.start(
                 new NodeSettings<>(
-                        id(),
-                        1,
-                        cluster.membership(),
-                        "any:1",
-                        disk,
-                        transport(),
-                        cluster.timing,
-                        cluster.limits,
-                        cluster.retention,
-                        0,
-                        false,
-                        false,
+                        options,
                         new NodeListener() {},
                         CostlyMachine.of(this, 0),
                         Codec.bytes(),
-                        CostlyMachine.results(cluster),
-                        null,
-                        priority),
+                        CostlyMachine.results(cluster)),
                 new Wiring() {
                     @Override
                     public TimeSource time() {

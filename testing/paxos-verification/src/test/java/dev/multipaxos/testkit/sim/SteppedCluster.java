@@ -12,6 +12,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -92,21 +93,21 @@ final class SteppedCluster {
             this.machine = machine;
             // New files get different names after each restart.
             SplittableRandom random = new SplittableRandom(id + SIZE * restarts);
+            MemberOptions options = new MemberOptions();
+            options.id = id;
+            options.membership = Membership.of("1=one:1", "2=two:1", "3=three:1");
+            options.bind = "any:1";
+            options.storage =
+                    FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(SEGMENT_BYTES);
+            options.transport = this;
+            options.timing = TIMING;
+            options.limits = Limits.defaults().withAlpha(16).withRing(64);
+            options.retention = Retention.defaults().withSnapshotEveryBytes(SEGMENT_BYTES);
+            options.version = version;
+            options.priority = priorities.applyAsInt(id);
             node = SteppedNode.start(
                     new NodeSettings<>(
-                            id,
-                            1,
-                            Membership.of("1=one:1", "2=two:1", "3=three:1"),
-                            "any:1",
-                            FileStorage.on(disk, Runnable::run, random::nextLong)
-                                    .withSegmentBytes(SEGMENT_BYTES),
-                            this,
-                            TIMING,
-                            Limits.defaults().withAlpha(16).withRing(64),
-                            Retention.defaults().withSnapshotEveryBytes(SEGMENT_BYTES),
-                            version,
-                            false,
-                            false,
+                            options,
                             new NodeListener() {
                                 @Override
                                 public void divergenceDetected(String what) {
@@ -115,9 +116,7 @@ final class SteppedCluster {
                             },
                             machine,
                             Codec.int64(),
-                            Codec.int64(),
-                            null,
-                            priorities.applyAsInt(id)),
+                            Codec.int64()),
                     new Wiring() {
                         @Override
                         public TimeSource time() {

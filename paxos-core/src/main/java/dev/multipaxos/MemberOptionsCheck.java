@@ -2,59 +2,34 @@ package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.peer.Address;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Names;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The configured identity and addresses of a node or a host.
- *
- * @param kind "node" or "host", for use in messages
- * @param membership the initial members, or null if the node joins a running cluster or no members were configured
- * @param joinConfig the settings for joining a running cluster, or null if the node does not join one
- * @param bind the listen address, or null to listen on the node's own address
- */
-record MemberIdentityConfig(
-        String kind,
-        int id,
-        @Nullable Membership membership,
-        @Nullable JoinConfig joinConfig,
-        @Nullable String bind) {
+/** Validates the options that say who a node or host is, where it listens and where its data is. */
+final class MemberOptionsCheck {
 
     private static final int CLUSTER_NAME_BYTES_MAX = 128;
 
-    Membership initialMembers() {
-        return membership == null ? Membership.of(List.of()) : membership;
-    }
+    private MemberOptionsCheck() {}
 
-    /** {@return the listen address} The configuration must be valid. */
-    String listensOn() {
-        return bind != null ? bind : address();
-    }
-
-    /** {@return the address that peers connect to} The configuration must be valid. */
-    String address() {
-        return joinConfig != null
-                ? joinConfig.address()
-                : initialMembers().members().stream()
-                        .filter(member -> member.id() == id)
-                        .findFirst()
-                        .orElseThrow()
-                        .address();
-    }
-
-    /** {@return a mutable list of the problems in the membership, storage and transport settings} */
-    List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
+    /**
+     * {@return a mutable list of the problems in the membership, storage and transport settings}
+     *
+     * @param kind "node" or "host", for use in messages
+     */
+    static List<String> problems(String kind, MemberOptions options) {
+        int id = options.id;
+        Membership membership = options.membership;
+        JoinConfig join = options.joinConfig;
         List<String> problems = new ArrayList<>();
-        if (joinConfig != null) {
-            problems.addAll(joinConfig.isAutomatic() ? clusterProblems(joinConfig) : joinProblems(joinConfig));
+        if (join != null) {
+            problems.addAll(join.isAutomatic() ? clusterProblems(join) : joinProblems(kind, id, join));
         } else if (membership == null) {
             problems.add("member(id, membership) is missing: specify the id of this " + kind
                     + " and the initial members, or use join(…) if the cluster is already running, or use cluster(…)");
@@ -64,19 +39,28 @@ record MemberIdentityConfig(
                 problems.add(kind + " " + id + " is not among the members " + membership.members());
             }
         }
-        if (storage == null) {
+        if (options.storage == null) {
             problems.add("storage(…) is missing: configure the " + kind + " with a FileStorage");
         }
-        if (transport == null) {
+        if (options.transport == null) {
             problems.add("transport(…) is missing: configure the " + kind + " with a NettyTransport");
         }
         return problems;
     }
 
-    /** {@return the problems with the listen address} */
-    List<String> bindProblems() {
-        String problem = bind == null ? "" : Membership.addressProblem(bind);
-        return problem.isEmpty() ? List.of() : List.of("bind: " + problem);
+    /** {@return the problems with the listen address and the required marker file} */
+    static List<String> machineProblems(MemberOptions options) {
+        List<String> problems = new ArrayList<>();
+        String bind = options.bind == null ? "" : Membership.addressProblem(options.bind);
+        if (!bind.isEmpty()) {
+            problems.add("bind: " + bind);
+        }
+        Path marker = options.requireMarker;
+        if (marker != null && !Files.exists(marker)) {
+            problems.add("requireMarker: the file " + marker.toAbsolutePath() + " does not exist or is not accessible."
+                    + " Check the data path, and that the volume is mounted. Create the file only on a new volume");
+        }
+        return problems;
     }
 
     /** {@return the join settings for the arguments of the builder's {@code cluster(…)} method} */
@@ -97,29 +81,22 @@ record MemberIdentityConfig(
     }
 
     /**
-     * {@return the join settings with the values that were passed to the builder's {@code zone(…)} and {@code
-     * allowBootstrap(…)} methods} An empty zone leaves the zone unchanged.
+     * {@return a copy of the options whose join settings have the values that were passed to the builder's {@code
+     * zone(…)} and {@code allowBootstrap(…)} methods} An empty zone leaves the zone unchanged.
      */
-    static @Nullable JoinConfig completed(@Nullable JoinConfig config, String zone, boolean allowsBootstrap) {
-        if (config != null) {
-            JoinConfig zoned = zone.isEmpty() ? config : config.inZone(zone);
-            return allowsBootstrap ? zoned : zoned.withoutBootstrap();
-        } else if (!zone.isEmpty()) {
+    static MemberOptions completed(MemberOptions options) {
+        JoinConfig join = options.joinConfig;
+        if (join != null) {
+            JoinConfig zoned = options.zone.isEmpty() ? join : join.inZone(options.zone);
+            return options.with(copy -> copy.joinConfig = options.allowBootstrap ? zoned : zoned.withoutBootstrap());
+        } else if (!options.zone.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(
                     List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
-        } else if (!allowsBootstrap) {
+        } else if (!options.allowBootstrap) {
             throw new PaxosException.InvalidConfiguration(List.of(
                     "allowBootstrap(false) needs cluster(…) or join(…); member(…) bootstraps on an empty directory"));
         }
-        return null;
-    }
-
-    /** {@return the problems with the file that was passed to the builder's {@code requireMarker(…)} method} */
-    static List<String> markerProblems(@Nullable Path marker) {
-        return marker == null || Files.exists(marker)
-                ? List.of()
-                : List.of("requireMarker: the file " + marker.toAbsolutePath() + " does not exist or is not accessible."
-                        + " Check the data path, and that the volume is mounted. Create the file only on a new volume");
+        return options.with(copy -> {});
     }
 
     private static List<String> clusterProblems(JoinConfig wanted) {
@@ -145,7 +122,7 @@ record MemberIdentityConfig(
                 .toList();
     }
 
-    private List<String> joinProblems(JoinConfig wanted) {
+    private static List<String> joinProblems(String kind, int id, JoinConfig wanted) {
         List<String> problems = new ArrayList<>();
         if (id < 0) {
             problems.add(kind + " id " + id + " must be positive");
