@@ -284,7 +284,7 @@ final class CatalogDriver implements PooledGroup {
                 : own.types().stream().map(GroupType::name).toList();
         HostEntry.Role role = own.isWitness() ? HostEntry.Role.WITNESS : HostEntry.Role.FULL;
         report(new CatalogCommand.Announce(new HostEntry(
-                host.self(), node.identity().storageId(), types, own.groupsMax(), false, own.zone(), role)));
+                host.self(), node.identity().storageId(), types, own.options().groupsMax, false, own.zone(), role)));
     }
 
     /**

@@ -41,7 +41,7 @@ public final class LeaderPriority {
             AdmissionControl admissionControl,
             long nowNanos) {
         this.self = settings.node();
-        this.priority = settings.priority();
+        this.priority = settings.options().priority;
         this.lagMax = settings.limits().alpha() / 2;
         this.initialDelayNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.addresses = addresses;

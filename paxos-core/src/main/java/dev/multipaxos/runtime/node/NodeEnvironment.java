@@ -92,7 +92,7 @@ final class NodeEnvironment implements Environment {
     }
 
     private JournalJob.OnLoop onLoop() {
-        if (settings.forcesOnLoop()) {
+        if (settings.options().forceOnLoop) {
             return JournalJob.OnLoop.ALWAYS;
         }
         return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_IDLE : JournalJob.OnLoop.NEVER;

@@ -41,6 +41,7 @@ final class LeakCheckExclusions {
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             PaxosNode$Builder *
+            runtime.config.MemberOptions *
             runtime.calls.Batcher grownBytesMax slotsInFlightMax
             runtime.node.NodeThreads applications jobs
             runtime.store.StoreLifecycle users
