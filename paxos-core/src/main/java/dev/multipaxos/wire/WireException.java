@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown when bytes are not a valid frame or record. The message describes the problem. */
-public final class WireException extends IOException {
+public class WireException extends IOException {
     private static final long serialVersionUID = 1;
 
     /**

@@ -22,6 +22,8 @@ import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
+import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.Contacts;
 import dev.multipaxos.wire.stored.LeaseLimit;
@@ -338,15 +340,28 @@ class GoldenBytesTest {
         all.put("client.ChangeProgress", new ClientMessage.ChangeProgress(PROGRESS));
         all.put(
                 "client.Operate",
-                new ClientMessage.AdminRequest(
-                        7, ClientMessage.Task.SNAPSHOT_PART, 0, 43, 9_000, 0x01020304, 4_096, 512));
-        all.put(
-                "client.Operate with-node",
-                new ClientMessage.AdminRequest(ClientMessage.Task.TRANSFER_LEADERSHIP, 2, 0));
+                new ClientMessage.AdminRequest(ClientMessage.AdminRequest.builder(Task.SNAPSHOT_PART)
+                        .setId(7)
+                        .setSlot(43)
+                        .setBytes(9_000)
+                        .setChecksum(0x01020304)
+                        .setOffset(4_096)
+                        .setMaxBytes(512)));
+        all.put("client.Operate with-node", new ClientMessage.AdminRequest(Task.TRANSFER_LEADERSHIP, 2, 0));
         all.put(
                 "client.Operate rotate-keys",
-                new ClientMessage.AdminRequest(1, ClientMessage.Task.ROTATE_KEYS, 0, 7, 9, 0, 0, 0));
-        all.put("client.Operate read-index", new ClientMessage.AdminRequest(ClientMessage.Task.READ_INDEX, 0, 0));
+                new ClientMessage.AdminRequest(ClientMessage.AdminRequest.builder(Task.ROTATE_KEYS)
+                        .setSlot(7)
+                        .setBytes(9)));
+        all.put(
+                "client.Operate read-index",
+                new ClientMessage.AdminRequest(
+                        ClientMessage.AdminRequest.builder(Task.STATUS).setReadIndex(true)));
+        all.put("client.Operated refused", ClientMessage.AdminResponse.refused(7, ErrorCode.UNSUPPORTED, "no"));
+        all.put(
+                "client.QueryResult denied",
+                new ClientMessage.QueryResult(
+                        7, ClientMessage.Status.QUERY_FAILED, Bytes.utf8("no"), 0, ErrorCode.DENIED));
         all.put(
                 "client.Operated",
                 new ClientMessage.AdminResponse(
@@ -358,9 +373,7 @@ class GoldenBytesTest {
                 new ClientMessage.Located(7, 5, List.of(1, 2, 4), ClientMessage.Presence.RUNS, 2, true));
         all.put("client.Named", new ClientMessage.Named("alice", 9, Bytes.utf8("a frame")));
         all.put("client.Unrouted", new ClientMessage.Unrouted(7, true, "why", List.of("a:1")));
-        all.put(
-                "client.HostRequest",
-                new ClientMessage.HostRequest(7, ClientMessage.HostTask.LIST_GROUPS, "alice", 2, 3));
+        all.put("client.HostRequest", new ClientMessage.HostRequest(7, HostTask.LIST_GROUPS, "alice", 2, 3));
         all.put("client.Discover", new ClientMessage.Discover(true, ""));
         all.put("client.Discover with address", new ClientMessage.Discover(false, "a:1"));
         all.put(

@@ -10,6 +10,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.UnknownMessageException;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.proto.ClientProto;
@@ -184,6 +185,26 @@ class OtherCodecsTest {
 
         refused(() -> ClientCodec.decode(frame(unknown)), "status 40 is of an unknown kind; the sender may be newer");
         refused(() -> ClientCodec.decode(frame(ClientHead.newBuilder())), "a frame without a message");
+    }
+
+    @Test
+    void only_a_well_formed_message_of_an_unknown_kind_can_be_responded_to() {
+        Bytes unknown = Bytes.wrap(new byte[] {(byte) 0xc2, 2, 4, 8, 7, 16, 1}); // Field 40, with the id 7.
+        Bytes truncated = Bytes.wrap(new byte[] {(byte) 0xc2, 2, 3, 8, 7, 16});
+
+        assertThatThrownBy(() -> ClientCodec.decode(Format.joined(Format.lengthPrefixed(unknown), COMMANDS)))
+                .hasMessage("message 40 is of an unknown kind; the sender may be newer")
+                .isInstanceOfSatisfying(
+                        UnknownMessageException.class,
+                        e -> assertThat(e.response().id()).isEqualTo(7));
+        for (Bytes malformed : List.of(truncated, Format.joined(unknown, unknown))) {
+            assertThatThrownBy(() -> ClientCodec.decode(Format.lengthPrefixed(malformed)))
+                    .isExactlyInstanceOf(WireException.class);
+        }
+        refused(
+                () -> ClientCodec.decode(frame(ClientHead.newBuilder()
+                        .setAdminRequest(ClientProto.AdminRequest.newBuilder().setId(7)))),
+                "task 0 is of an unknown kind");
     }
 
     private static Bytes frame(ClientHead.Builder head) {

@@ -17,6 +17,7 @@ import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.Contacts;
 import dev.multipaxos.wire.stored.LeaseLimit;
@@ -546,7 +547,7 @@ final class Samples {
     }
 
     ClientMessage.QueryResult queryResult() {
-        return new ClientMessage.QueryResult(anyLong(), status(), bytes(), number());
+        return new ClientMessage.QueryResult(anyLong(), status(), bytes(), number(), errorCode());
     }
 
     ClientMessage.NotLeader notLeader() {
@@ -572,7 +573,18 @@ final class Samples {
 
     ClientMessage.HostRequest hostRequest() {
         return new ClientMessage.HostRequest(
-                anyLong(), oneOf(ClientMessage.HostTask.values()), text(), idOrZero(), idOrZero());
+                ClientProto.HostRequest.newBuilder()
+                        .setId(anyLong())
+                        .setTaskValue(task())
+                        .setGroup(text())
+                        .setHost(idOrZero())
+                        .setNumber(idOrZero()),
+                bytes());
+    }
+
+    /** {@return the number of a task, which may be unknown to this version} */
+    private int task() {
+        return 1 + random.nextInt(20);
     }
 
     ClientMessage.Discover discover() {
@@ -639,26 +651,28 @@ final class Samples {
     }
 
     ClientMessage.AdminRequest operate() {
-        ClientMessage.Task task = oneOf(ClientMessage.Task.values());
-        boolean hasLease = switch (task) {
-            case RENEW_LEASE, END_LEASE -> true;
-            case SNAPSHOT_PART, LOG -> random.nextBoolean();
-            default -> false;
-        };
-        return new ClientMessage.AdminRequest(
-                anyLong(),
-                task,
-                idOrZero(),
-                number(),
-                number(),
-                random.nextInt(),
-                number(),
-                idOrZero(),
-                hasLease ? new ClientMessage.Lease(anyLong() | 1, random.nextBoolean()) : ClientMessage.Lease.NONE);
+        return new ClientMessage.AdminRequest(ClientProto.AdminRequest.newBuilder()
+                .setId(anyLong())
+                .setTaskValue(task())
+                .setNode(idOrZero())
+                .setSlot(number())
+                .setBytes(number())
+                .setChecksum(random.nextInt())
+                .setOffset(number())
+                .setMaxBytes(idOrZero())
+                .setReadIndex(random.nextBoolean())
+                .setLease(anyLong())
+                .setLeaseHoldsLog(random.nextBoolean())
+                .setLeaseEnds(random.nextBoolean()));
     }
 
     ClientMessage.AdminResponse operated() {
-        return new ClientMessage.AdminResponse(anyLong(), status(), number(), number(), random.nextInt(), bytes());
+        return new ClientMessage.AdminResponse(
+                anyLong(), status(), number(), number(), random.nextInt(), bytes(), errorCode());
+    }
+
+    private ErrorCode errorCode() {
+        return ErrorCode.fromNumber(random.nextInt(4));
     }
 
     private ClientMessage.Status status() {

@@ -15,6 +15,7 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -154,18 +155,17 @@ record Cluster(
                                     ? ". Java could not decode the name: use a UTF-8 locale, such as LC_ALL=C.UTF-8"
                                     : ". 'paxos status --groups' lists the groups"));
         } catch (PaxosException.Unavailable e) {
-            String message = String.valueOf(e.getMessage());
-            throw new CommandFailed(CommandFailed.UNAVAILABLE, message + advice(message));
+            throw new CommandFailed(CommandFailed.UNAVAILABLE, e.getMessage() + advice(e));
         }
     }
 
-    private String advice(String message) {
-        if (!message.startsWith("no member responded")
-                || message.contains("Upgrade it")
-                || message.contains("authorizer")) {
+    private String advice(PaxosException failure) {
+        if (!ErrorCode.NO_RESPONSE.isAttachedTo(failure)
+                || ErrorCode.UNSUPPORTED.isAttachedTo(failure)
+                || ErrorCode.DENIED.isAttachedTo(failure)) {
             return "";
         }
-        return tls == null && message.contains("TLS")
+        return tls == null && ErrorCode.TLS.isAttachedTo(failure)
                 ? "\nSpecify a client certificate with --certificate, --key and --trust"
                 : "\nStart a member, or specify the members' addresses with --at";
     }

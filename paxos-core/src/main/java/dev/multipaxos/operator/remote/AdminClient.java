@@ -7,7 +7,9 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -20,9 +22,10 @@ import dev.multipaxos.wire.client.ClientMessage.Named;
 import dev.multipaxos.wire.client.ClientMessage.Query;
 import dev.multipaxos.wire.client.ClientMessage.QueryResult;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.client.ReadTerms;
+import dev.multipaxos.wire.proto.ClientProto;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -146,7 +149,9 @@ public record AdminClient(
      *     before this call
      */
     public CompletableFuture<Long> readIndex(String member) {
-        return require(member, new AdminRequest(Task.READ_INDEX, 0, 0))
+        return require(
+                        member,
+                        new AdminRequest(AdminRequest.builder(Task.STATUS).setReadIndex(true)))
                 .thenCompose(response -> response.body().length() == 0
                         ? CompletableFuture.completedFuture(response.slot())
                         : readIndexByQuery(member));
@@ -196,7 +201,8 @@ public record AdminClient(
     /** {@return the status of the member's storage after it has finished its key rotation} */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
         long token = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
-        AdminRequest request = new AdminRequest(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
+        AdminRequest request = new AdminRequest(
+                AdminRequest.builder(Task.ROTATE_KEYS).setSlot(token).setBytes(snapshotTimeout.toMillis()));
         return status(member)
                 .thenCompose(status -> {
                     // Key rotation and the reporting of quorum sizes were added in the same library version. A member
@@ -235,9 +241,10 @@ public record AdminClient(
 
     /** {@return the response, regardless of its status} */
     public CompletableFuture<AdminResponse> send(String member, AdminRequest request) {
+        ClientProto.AdminRequest fields = request.fields();
         long responseBytes = request.task() == Task.SNAPSHOT_PART
-                ? Math.min(request.maxBytes(), request.bytes() - request.offset())
-                : request.maxBytes();
+                ? Math.min(fields.getMaxBytes(), fields.getBytes() - fields.getOffset())
+                : fields.getMaxBytes();
         return exchange(member, request::withId, responseBytes)
                 .thenApply(response -> expect(member, response, AdminResponse.class));
     }
@@ -307,26 +314,28 @@ public record AdminClient(
 
     /**
      * Gives a clearer message to two kinds of failure: a timeout, and a handshake that the process refused because it
-     * cannot serve this kind of request. A refusal carries no error code, so it is recognized by its text. That is
-     * reliable, because the text that released versions send cannot change.
+     * cannot serve this kind of request.
      */
     private Throwable explain(String member, Throwable failure) {
-        String why = String.valueOf(failure.getMessage());
         routes.unbind(member); // A load balancer may lead to a member that works.
         if (failure instanceof TimeoutException) {
             return new PaxosException.Unavailable(member + ": no response within " + Waits.text(timeout));
-        } else if (why.contains("this is a PaxosHost")) {
-            return new PaxosException.Unavailable(
-                    member + ": this host runs a library version that accepts no operator requests. Upgrade it first");
-        } else if (why.contains("it asks for group " + Integer.MAX_VALUE)) {
+        }
+        ErrorCode code = RefusalTexts.codeOfConnection(String.valueOf(failure.getMessage()));
+        if (code == ErrorCode.NOT_A_NODE) {
+            return ErrorCode.UNSUPPORTED.attachTo(new PaxosException.Unavailable(
+                    member + ": this host runs a library version that accepts no operator requests. Upgrade it first"));
+        } else if (code == ErrorCode.NOT_A_HOST) {
             return new PaxosException.Unavailable(
                     member + ": this is a standalone node, which has no named groups. Only hosts have them");
         }
-        return failure;
+        return code.attachTo(failure);
     }
 
     public static PaxosException refusal(String member, AdminResponse response) {
-        return new PaxosException.Unavailable(member + ": " + reason(response));
+        String reason = reason(response);
+        return RefusalTexts.codeOfResponse(response.code(), reason)
+                .attachTo(new PaxosException.Unavailable(member + ": " + reason));
     }
 
     /** {@return the member's explanation of a response that is not OK} The text is safe to print. */

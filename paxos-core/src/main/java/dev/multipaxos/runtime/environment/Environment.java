@@ -14,8 +14,6 @@ import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -102,9 +100,6 @@ public interface Environment {
 
     /** {@return the port on which the process listens; 0 before it listens} */
     int port();
-
-    /** Starts {@link dev.multipaxos.PaxosNode#finishKeyRotation} for an operator. */
-    CompletableFuture<?> finishKeyRotation(Duration deadline);
 
     /** {@return whether the member belongs to a group of a host} */
     default boolean isHosted() {

@@ -7,7 +7,6 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.calls.AdminHandler;
-import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
@@ -17,7 +16,6 @@ import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.StatusText;
@@ -26,22 +24,26 @@ import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import dev.multipaxos.wire.stored.LogPart;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves operators' requests from outside the process. Only two requests need a leader: a leadership transfer, and a
- * read barrier (which waits until this node has executed all acknowledged commands). No request delays commands,
- * because the event loop does not read snapshots or the log itself. It leaves that to the background jobs that also
- * serve lagging members. Owned by the event loop.
+ * Passes each request of an operator to the handler of its task. This class has the handlers that every member needs,
+ * and a node or host registers the others. Only two requests need a leader: a leadership transfer, and a read barrier
+ * (which waits until this node has executed all acknowledged commands). No request delays commands, because the event
+ * loop does not read snapshots or the log itself. It leaves that to the background jobs that also serve lagging
+ * members. Owned by the event loop.
  */
-final class AdminService implements AdminHandler {
+public final class AdminService implements AdminHandler {
 
     record Parts(
-            Mailbox<EventDispatcher> mailbox,
             JournalQueue storage,
             Applier apply,
             LogReader reader,
@@ -75,7 +77,7 @@ final class AdminService implements AdminHandler {
     private final Leadership leadership;
     private final TurnClock clock;
     private final Supplier<NodeStatus> status;
-    private final KeyRotationRequests rotations;
+    private final Map<Task, AdminHandler> handlers = new EnumMap<>(Task.class);
     private final RequestBudget requestBudget = new RequestBudget(CALLS_MAX, 0);
     private final RequestBudget barriers = new RequestBudget(CALLS_MAX, 0);
     private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
@@ -86,29 +88,33 @@ final class AdminService implements AdminHandler {
             Parts parts,
             Leadership leadership,
             TurnClock clock,
-            Supplier<NodeStatus> status,
-            KeyRotationRequests rotations) {
+            Supplier<NodeStatus> status) {
         this.node = settings.node();
         this.frameBytesMax = settings.limits().frameBytes();
         this.parts = parts;
         this.leadership = leadership;
         this.clock = clock;
         this.status = status;
-        this.rotations = rotations;
+        register(Task.STATUS, this::reportStatus);
+        register(Task.TRANSFER_LEADERSHIP, this::transferLeadership);
+        register(Task.SNAPSHOT, this::ensureSnapshot);
+        register(Task.SNAPSHOT_PART, this::copySnapshot);
+        register(Task.LOG, this::copyLog);
+    }
+
+    /** Sets the handler of a task. Must be called before the first frame. */
+    public void register(Task task, AdminHandler handler) {
+        handlers.put(task, handler);
     }
 
     @Override
-    public void handle(long connection, AdminRequest request) {
-        switch (request.task()) {
-            case STATUS -> sendResponse(connection, done(request, 0, Bytes.utf8(StatusText.write(status.get()))));
-            case TRANSFER_LEADERSHIP -> transferLeadership(connection, request);
-            case SNAPSHOT -> ensureSnapshot(connection, request);
-            case SNAPSHOT_PART -> copySnapshot(connection, request);
-            case ROTATE_KEYS -> sendResponse(connection, rotations.respond(request));
-            case LOG -> copyLog(connection, request);
-            case READ_INDEX -> readIndex(connection, request);
-            case RENEW_LEASE, END_LEASE ->
-                sendResponse(connection, parts.transfers().lease(request));
+    public void handle(AdminRequest request, Consumer<AdminResponse> reply) {
+        AdminHandler handler = handlers.get(request.task());
+        if (handler == null) {
+            reply.accept(AdminResponse.unsupported(
+                    request.id(), "task " + request.fields().getTaskValue()));
+        } else {
+            handler.handle(request, reply);
         }
     }
 
@@ -116,40 +122,43 @@ final class AdminService implements AdminHandler {
         return new AdminResponse(request.id(), Status.OK, slot, 0, 0, body);
     }
 
-    /** Sends a response. Any thread may call this. */
-    private void sendResponse(long connection, AdminResponse response) {
-        ClientOutcomes.reply(parts.mailbox(), connection, response);
+    private static AdminResponse failed(AdminRequest request, Throwable why) {
+        return new AdminResponse(request.id(), Status.QUERY_FAILED, String.valueOf(why.getMessage()));
     }
 
-    private void refuse(long connection, AdminRequest request, Throwable why) {
-        sendResponse(
-                connection, new AdminResponse(request.id(), Status.QUERY_FAILED, String.valueOf(why.getMessage())));
+    private AdminResponse busy(AdminRequest request) {
+        return new AdminResponse(
+                request.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests");
     }
 
-    private void postpone(long connection, AdminRequest request) {
-        sendResponse(
-                connection,
-                new AdminResponse(
-                        request.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests"));
+    /** Responds with the number that a call returns, or with its failure. */
+    private static void replyWhenDone(
+            AdminRequest request, CompletableFuture<? extends Number> call, Consumer<AdminResponse> reply) {
+        CompletableFuture<?> unused = call.whenComplete((number, failure) -> reply.accept(
+                failure == null ? done(request, number.longValue(), Bytes.EMPTY) : failed(request, failure)));
     }
 
-    private void transferLeadership(long connection, AdminRequest request) {
+    /** Also serves the requests that are sent as a flag on this task, so that earlier versions respond to them. */
+    private void reportStatus(AdminRequest request, Consumer<AdminResponse> reply) {
+        if (request.isForStatus()) {
+            reply.accept(done(request, 0, Bytes.utf8(StatusText.write(status.get()))));
+        } else if (request.isForLease()) {
+            reply.accept(parts.transfers().lease(request));
+        } else {
+            readIndex(request, reply);
+        }
+    }
+
+    private void transferLeadership(AdminRequest request, Consumer<AdminResponse> reply) {
         if (!requestBudget.enterReserved(0)) {
-            postpone(connection, request);
+            reply.accept(busy(request));
             return;
         }
         long timeoutNanos =
                 TRANSFER_TIMEOUT_NANOS + leadership.leadershipTransfers().networkNanos();
         TransferLeadershipCall call =
-                new TransferLeadershipCall(requestBudget, request.node(), clock.nowNanos() + timeoutNanos);
-        CompletableFuture<Void> unused = call.future().handle((leader, failure) -> {
-            if (failure == null) {
-                sendResponse(connection, done(request, leader, Bytes.EMPTY));
-            } else {
-                refuse(connection, request, failure);
-            }
-            return null;
-        });
+                new TransferLeadershipCall(requestBudget, request.fields().getNode(), clock.nowNanos() + timeoutNanos);
+        replyWhenDone(request, call.future(), reply);
         leadership.leadershipTransfers().add(call);
     }
 
@@ -157,9 +166,9 @@ final class AdminService implements AdminHandler {
      * Waits until this node has executed every command that was acknowledged before the request, and then responds with
      * the last executed slot.
      */
-    private void readIndex(long connection, AdminRequest request) {
+    private void readIndex(AdminRequest request, Consumer<AdminResponse> reply) {
         if (!barriers.enter(1, 0)) {
-            postpone(connection, request);
+            reply.accept(busy(request));
             return;
         }
         ReadCall<Long> read = new ReadCall<>(
@@ -167,14 +176,7 @@ final class AdminService implements AdminHandler {
                 Freshness.of(Consistency.LINEARIZABLE),
                 StateMachine.Context::slot,
                 clock.nowNanos() + READ_INDEX_NANOS);
-        CompletableFuture<Void> unused = read.future().handle((slot, failure) -> {
-            if (failure == null) {
-                sendResponse(connection, done(request, slot, Bytes.EMPTY));
-            } else {
-                refuse(connection, request, failure);
-            }
-            return null;
-        });
+        replyWhenDone(request, read.future(), reply);
         parts.reads().add(read.terms().guarantee(), read);
     }
 
@@ -189,25 +191,23 @@ final class AdminService implements AdminHandler {
      * Responds with a snapshot that covers the requested slot. If there is no such snapshot, starts taking one and
      * responds that the snapshot is pending.
      */
-    private void ensureSnapshot(long connection, AdminRequest request) {
+    private void ensureSnapshot(AdminRequest request, Consumer<AdminResponse> reply) {
+        long slot = request.fields().getSlot();
         CompletableFuture<Long> last = snapshot;
         long newest = parts.snapshots().availableSlot();
         boolean isDeleted = newest < parts.snapshots().view().slot();
-        if (newest > 0 && newest >= request.slot()) {
-            copySnapshot(connection, request);
-        } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= request.slot()) {
+        if (newest > 0 && newest >= slot) {
+            copySnapshot(request, reply);
+        } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= slot) {
             snapshot = null; // the next request retries
-            CompletableFuture<Void> unused = last.handle((slot, failure) -> {
-                refuse(connection, request, failure);
-                return null;
-            });
-        } else if (last != null && last.isDone() && snapshotReaches >= request.slot() && !isDeleted) {
-            copySnapshot(connection, request); // the response reports why no snapshot is available
+            replyWhenDone(request, last, reply);
+        } else if (last != null && last.isDone() && snapshotReaches >= slot && !isDeleted) {
+            copySnapshot(request, reply); // the response reports why no snapshot is available
         } else {
             if (last == null || last.isDone()) {
                 takeSnapshot();
             }
-            sendResponse(connection, snapshotPending(request));
+            reply.accept(snapshotPending(request));
         }
     }
 
@@ -220,24 +220,23 @@ final class AdminService implements AdminHandler {
         parts.snapshots().requestSnapshot(call);
     }
 
-    private void copySnapshot(long connection, AdminRequest request) {
-        if (!parts.transfers().copy(request, response -> sendResponse(connection, response))) {
-            postpone(connection, request);
+    private void copySnapshot(AdminRequest request, Consumer<AdminResponse> reply) {
+        if (!parts.transfers().copy(request, reply)) {
+            reply.accept(busy(request));
         }
     }
 
-    private void copyLog(long connection, AdminRequest request) {
+    private void copyLog(AdminRequest request, Consumer<AdminResponse> reply) {
         long upTo = parts.storage().writer().durablyChosenUpTo();
-        long from = Math.max(1, request.slot());
+        long from = Math.max(1, request.fields().getSlot());
         if (from > upTo) {
-            sendResponse(connection, done(request, upTo, Bytes.EMPTY));
+            reply.accept(done(request, upTo, Bytes.EMPTY));
             return;
         }
         long to = Math.min(upTo, from + Math.min(SLOTS_MAX, frameBytesMax / SHARE / HEAD_BYTES) - 1);
-        int maxBytes = Math.min(request.maxBytes(), frameBytesMax / SHARE);
-        if (!parts.reader()
-                .copy(from, to, maxBytes, values -> sendResponse(connection, log(request, from, upTo, values)))) {
-            postpone(connection, request);
+        int maxBytes = Math.min(request.fields().getMaxBytes(), frameBytesMax / SHARE);
+        if (!parts.reader().copy(from, to, maxBytes, values -> reply.accept(log(request, from, upTo, values)))) {
+            reply.accept(busy(request));
         }
     }
 

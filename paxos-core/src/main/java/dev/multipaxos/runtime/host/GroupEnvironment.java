@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.clock.LogClock;
@@ -20,8 +19,6 @@ import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -164,12 +161,6 @@ final class GroupEnvironment implements Environment {
     @Override
     public int port() {
         return host.catalogRuntime().port();
-    }
-
-    @Override
-    public CompletableFuture<?> finishKeyRotation(Duration deadline) {
-        return CompletableFuture.failedFuture(new PaxosException.NotExecuted(
-                "a group shares the storage of its host: call PaxosHost.finishKeyRotation"));
     }
 
     @Override

@@ -6,6 +6,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Permission;
+import dev.multipaxos.runtime.calls.Permission.Denial;
+import dev.multipaxos.runtime.group.AdminService;
 import dev.multipaxos.runtime.host.backup.PositionReport;
 import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.SeedUploads;
@@ -15,6 +17,7 @@ import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.CatalogCodec;
@@ -31,9 +34,9 @@ import dev.multipaxos.wire.client.ClientMessage.Description;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.Named;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.client.GroupPage;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +47,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -85,15 +89,24 @@ final class OperatorRequests {
         this.authorizer = authorizer;
     }
 
+    /** Registers the handlers of a group that differ from those of a standalone node. */
+    static void registerHandlers(AdminService group) {
+        group.register(
+                Task.ROTATE_KEYS,
+                (request, reply) -> reply.accept(new AdminResponse(
+                        request.id(),
+                        Status.QUERY_FAILED,
+                        "a group shares the storage of its host: call PaxosHost.finishKeyRotation")));
+    }
+
     /** Runs the action on the loop if {@code refusal} returns null, and otherwise responds with the refusal. */
     private void ifPermitted(
-            long connection, Caller caller, long id, Supplier<@Nullable String> refusal, Runnable action) {
+            long connection, Caller caller, long id, Supplier<@Nullable Denial> refusal, Runnable action) {
         boolean isAccepted = authorizer.check(
                 caller,
-                Optional.<String>empty(),
+                Optional.<Denial>empty(),
                 () -> Optional.ofNullable(refusal.get()),
-                denial -> denial.ifPresentOrElse(
-                        why -> clients.send(connection, new AdminResponse(id, Status.REFUSED, why)), action));
+                denial -> denial.ifPresentOrElse(why -> clients.send(connection, why.toResponse(id)), action));
         if (!isAccepted) {
             postpone(connection, id);
         }
@@ -113,9 +126,9 @@ final class OperatorRequests {
                 host.catalogNode().gate().onBurstEnd();
             }
         };
-        if (request.task() == Task.STATUS) {
+        if (request.isForStatus()) {
             respondOffLoop(connection, request.id(), () -> status(caller, request.id()));
-        } else if (request.task() == Task.RENEW_LEASE || request.task() == Task.END_LEASE) {
+        } else if (request.isForLease()) {
             ifPermitted(
                     connection,
                     caller,
@@ -146,9 +159,9 @@ final class OperatorRequests {
      * out whether a host can be stopped safely.
      */
     private AdminResponse status(Caller caller, long id) {
-        String refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
+        Denial refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {
-            return new AdminResponse(id, Status.REFUSED, refusal);
+            return refusal.toResponse(id);
         }
         HostStatus status = loop.status();
         boolean showsNames = refusalForAllGroups(caller, Action.OPERATE) == null;
@@ -160,15 +173,14 @@ final class OperatorRequests {
      *
      * @return the reason for a denial, which names no group; null if the request is permitted
      */
-    private @Nullable String refusalForAllGroups(Caller caller, Action action) {
-        String refusal = Permission.refusal(caller, action);
+    private @Nullable Denial refusalForAllGroups(Caller caller, Action action) {
+        Denial refusal = Permission.refusal(caller, action);
         if (refusal != null || caller.equals(Caller.ANYBODY)) {
             return refusal;
         }
         return host.catalog().groups().stream().allMatch(entry -> isPermitted(caller, action, entry))
                 ? null
-                : "this request needs the permission " + action
-                        + " for every group: denied by the authorizer of this member";
+                : Denial.of("this request needs the permission " + action + " for every group");
     }
 
     private static boolean isPermitted(Caller caller, Action action, GroupEntry entry) {
@@ -241,7 +253,7 @@ final class OperatorRequests {
                             List.of()));
         } else if (request instanceof AdminRequest adminRequest) {
             if (adminRequest.task() == Task.TRANSFER_LEADERSHIP
-                    && Placement.hostOf(adminRequest.node()) == host.self()) {
+                    && Placement.hostOf(adminRequest.fields().getNode()) == host.self()) {
                 loop.leaderBalancer().pin(entry.id(), loop.nowNanos());
             }
             clients.forward(connection, caller, group, ClientCodec.head(withMemberId(adminRequest, entry)));
@@ -265,7 +277,9 @@ final class OperatorRequests {
      * differ after a replica has moved.
      */
     private static AdminRequest withMemberId(AdminRequest request, GroupEntry entry) {
-        Placement target = request.task() == Task.TRANSFER_LEADERSHIP ? entry.on(request.node()) : null;
+        Placement target = request.task() == Task.TRANSFER_LEADERSHIP
+                ? entry.on(request.fields().getNode())
+                : null;
         return target == null
                 ? request
                 : new AdminRequest(Task.TRANSFER_LEADERSHIP, target.member(), 0).withId(request.id());
@@ -302,51 +316,62 @@ final class OperatorRequests {
 
     void onHostRequest(long connection, Caller caller, HostRequest request) throws WireException {
         long id = request.id();
-        String name = request.group();
+        String name = request.fields().getGroup();
+        int target = request.fields().getHost();
+        int number = request.fields().getNumber();
         checkName(name);
-        Supplier<@Nullable String> forGroup =
+        Supplier<@Nullable Denial> forGroup =
                 () -> Permission.refusal(Permission.forGroup(caller, name), Action.CHANGE_MEMBERS);
-        Supplier<@Nullable String> forAll = () -> refusalForAllGroups(caller, Action.CHANGE_MEMBERS);
-        BiConsumer<Supplier<@Nullable String>, Supplier<CompletableFuture<?>>> change = (refusal, call) ->
+        Supplier<@Nullable Denial> forAll = () -> refusalForAllGroups(caller, Action.CHANGE_MEMBERS);
+        BiConsumer<Supplier<@Nullable Denial>, Supplier<CompletableFuture<?>>> change = (refusal, call) ->
                 ifPermitted(connection, caller, id, refusal, () -> clients.send(connection, start(id, caller, call)));
-        switch (request.task()) {
-            case LIST_GROUPS -> respondOffLoop(connection, id, () -> list(caller, request));
-            case DRAIN ->
-                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
-                    loop.leaderBalancer().drain(TimeUnit.SECONDS.toNanos(request.number()), loop.nowNanos());
-                    clients.send(connection, new AdminResponse(id, Status.OK, ""));
-                });
-            case MOVE -> change.accept(forGroup, () -> calls.move(name, request.host(), request.number()));
+        Consumer<Supplier<AdminResponse>> operate = handler -> ifPermitted(
+                connection,
+                caller,
+                id,
+                () -> refusalForAllGroups(caller, Action.OPERATE),
+                () -> clients.send(connection, handler.get()));
+        switch (request.fields().getTask()) {
+            case LIST_GROUPS -> respondOffLoop(connection, id, () -> list(caller, id, number));
+            case DRAIN -> operate.accept(() -> drain(id, number));
+            case MOVE -> change.accept(forGroup, () -> calls.move(name, target, number));
             case CANCEL_MOVE -> change.accept(forGroup, () -> calls.cancelMove(name));
-            case SET_REPLICAS -> change.accept(forGroup, () -> calls.setReplicas(name, request.number()));
+            case SET_REPLICAS -> change.accept(forGroup, () -> calls.setReplicas(name, number));
             case SPREAD -> change.accept(forAll, calls::spread);
-            case RETIRE -> change.accept(forAll, () -> calls.retire(request.host()));
-            case POLL -> clients.send(connection, poll(id, caller, request.number()));
-            case POSITIONS ->
-                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
-                    host.journal().expectBackup();
-                    clients.send(
-                            connection,
-                            PositionReport.page(
-                                    request,
-                                    host.catalog(),
-                                    this::replica,
-                                    host.limits().frameBytes()));
-                });
-            case PAUSE ->
-                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
-                    loop.pause().request(request.number(), loop.nowNanos());
-                    clients.send(connection, new AdminResponse(id, Status.OK, ""));
-                });
+            case RETIRE -> change.accept(forAll, () -> calls.retire(target));
+            case POLL -> clients.send(connection, poll(id, caller, number));
+            case POSITIONS -> operate.accept(() -> positions(request));
+            case PAUSE -> operate.accept(() -> pause(id, number));
             case CREATE_SEEDED -> {
-                CatalogCommand.Create create = seededCreate(request);
+                CatalogCommand.Create create = seededCreate(name, request.body());
                 change.accept(forGroup, () -> calls.createSeeded(create));
             }
             case SEED -> {
                 SeedPart part = SeedPart.decode(request.body());
                 ifPermitted(connection, caller, id, forGroup, () -> seed(connection, request, part));
             }
+            case UNSPECIFIED, UNRECOGNIZED ->
+                clients.send(
+                        connection,
+                        AdminResponse.unsupported(
+                                id, "host task " + request.fields().getTaskValue()));
         }
+    }
+
+    private AdminResponse drain(long id, int seconds) {
+        loop.leaderBalancer().drain(TimeUnit.SECONDS.toNanos(seconds), loop.nowNanos());
+        return new AdminResponse(id, Status.OK, "");
+    }
+
+    private AdminResponse pause(long id, int millis) {
+        loop.pause().request(millis, loop.nowNanos());
+        return new AdminResponse(id, Status.OK, "");
+    }
+
+    private AdminResponse positions(HostRequest request) {
+        host.journal().expectBackup();
+        return PositionReport.page(
+                request, host.catalog(), this::replica, host.limits().frameBytes());
     }
 
     private @Nullable Replica replica(int id) {
@@ -362,10 +387,10 @@ final class OperatorRequests {
      * Decodes the command that creates a restored group. The command must name the same group as the request, because
      * the caller was authorized only for that name.
      */
-    private static CatalogCommand.Create seededCreate(HostRequest request) throws WireException {
-        int nameBytes = Bytes.utf8(request.group()).length();
-        if (CatalogCodec.decodeCommand(request.body()) instanceof CatalogCommand.Create create
-                && create.name().equals(request.group())
+    private static CatalogCommand.Create seededCreate(String name, Bytes command) throws WireException {
+        int nameBytes = Bytes.utf8(name).length();
+        if (CatalogCodec.decodeCommand(command) instanceof CatalogCommand.Create create
+                && create.name().equals(name)
                 && nameBytes > 0
                 && nameBytes <= GroupType.NAME_BYTES_MAX
                 && !create.seed().equals(GroupEntry.Seed.NONE)) {
@@ -377,9 +402,9 @@ final class OperatorRequests {
     /** Stores a part of a restored group's data, and opens the replica after the last part. */
     private void seed(long connection, HostRequest request, SeedPart part) {
         long id = request.id();
-        HostedGroup<?, ?, ?> group = groups.get(request.number());
+        HostedGroup<?, ?, ?> group = groups.get(request.fields().getNumber());
         if (group == null
-                || !group.entry().name().equals(request.group())
+                || !group.entry().name().equals(request.fields().getGroup())
                 || group.entry().seed().digest() != part.digest()) {
             clients.send(
                     connection,
@@ -416,7 +441,7 @@ final class OperatorRequests {
         try {
             changes.put(new Ticket(caller.name(), lastTicket), call.get());
         } catch (IllegalArgumentException e) {
-            return new AdminResponse(id, Status.REFUSED, String.valueOf(e.getMessage()));
+            return AdminResponse.refused(id, ErrorCode.OTHER, String.valueOf(e.getMessage()));
         }
         return poll(id, caller, lastTicket);
     }
@@ -437,9 +462,10 @@ final class OperatorRequests {
                         return new AdminResponse(
                                 id, Status.OK, result instanceof Boolean done && done ? 1 : 0, 0, 0, Bytes.EMPTY);
                     }
-                    boolean isRefused = failure instanceof PaxosException known && !known.mayHaveBeenApplied();
-                    return new AdminResponse(
-                            id, isRefused ? Status.REFUSED : Status.QUERY_FAILED, String.valueOf(failure.getMessage()));
+                    String why = String.valueOf(failure.getMessage());
+                    return failure instanceof PaxosException known && !known.mayHaveBeenApplied()
+                            ? AdminResponse.refused(id, ErrorCode.OTHER, why)
+                            : new AdminResponse(id, Status.QUERY_FAILED, why);
                 })
                 .join();
     }
@@ -448,17 +474,17 @@ final class OperatorRequests {
      * Builds one page of the list of groups that the caller is allowed to operate. Runs on a worker thread, and wakes
      * no group.
      */
-    private AdminResponse list(Caller caller, HostRequest request) {
-        String refusal = Permission.refusal(caller, Action.OPERATE);
+    private AdminResponse list(Caller caller, long id, int after) {
+        Denial refusal = Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {
-            return new AdminResponse(request.id(), Status.REFUSED, refusal);
+            return refusal.toResponse(id);
         }
         List<GroupPage.Row> rows = new ArrayList<>();
         int room = Math.min(PAGE_BYTES, host.limits().frameBytes() / 2);
         int next = 0;
         boolean isFiltered = false;
         for (GroupEntry entry : host.catalog().groups()) {
-            if (entry.id() <= request.number() || entry.ending()) {
+            if (entry.id() <= after || entry.ending()) {
                 continue;
             } else if (!isPermitted(caller, Action.OPERATE, entry)) {
                 isFiltered = true;
@@ -480,6 +506,6 @@ final class OperatorRequests {
             }
             rows.add(row);
         }
-        return new AdminResponse(request.id(), Status.OK, 0, 0, 0, new GroupPage(rows, next, isFiltered).encode());
+        return new AdminResponse(id, Status.OK, 0, 0, 0, new GroupPage(rows, next, isFiltered).encode());
     }
 }

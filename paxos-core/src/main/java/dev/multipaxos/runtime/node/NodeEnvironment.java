@@ -19,10 +19,7 @@ import dev.multipaxos.runtime.store.QueryThreads;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
-import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +28,6 @@ final class NodeEnvironment implements Environment {
     private final NodeSettings<?, ?> settings;
     private final Wiring wiring;
     private final TimeSource time;
-    private final Function<Duration, CompletableFuture<?>> keyRotation;
     private final RequestBudget requestBudget;
     private final Meters meters;
     private final QueryThreads queryThreads = new QueryThreads();
@@ -43,11 +39,10 @@ final class NodeEnvironment implements Environment {
     private @Nullable JournalJob journal;
     private volatile int port;
 
-    NodeEnvironment(NodeSettings<?, ?> settings, Wiring wiring, Function<Duration, CompletableFuture<?>> keyRotation) {
+    NodeEnvironment(NodeSettings<?, ?> settings, Wiring wiring) {
         this.settings = settings;
         this.wiring = wiring;
         this.time = wiring.time();
-        this.keyRotation = keyRotation;
         this.requestBudget = new RequestBudget(
                 settings.limits().pendingCalls(), settings.limits().pendingBytes());
         this.meters = new Meters(settings.node(), time);
@@ -155,10 +150,5 @@ final class NodeEnvironment implements Environment {
     @Override
     public int port() {
         return port;
-    }
-
-    @Override
-    public CompletableFuture<?> finishKeyRotation(Duration deadline) {
-        return keyRotation.apply(deadline);
     }
 }

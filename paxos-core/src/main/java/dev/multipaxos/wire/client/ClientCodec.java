@@ -11,6 +11,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.HeaderWriter;
 import dev.multipaxos.wire.PeerText;
@@ -38,6 +39,9 @@ public final class ClientCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
     private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int FIXED64 = WireFormat.WIRETYPE_FIXED64;
+
+    /** The tag of the id in a request that a later version has added. */
+    private static final int ID_TAG = 1 << 3 | VARINT;
 
     private static final Parser<ClientProto.Submit> SUBMIT = HeaderFields.parser(ClientProto.Submit.parser());
     private static final Parser<ClientProto.Query> QUERY = HeaderFields.parser(ClientProto.Query.parser());
@@ -126,6 +130,7 @@ public final class ClientCodec {
      * against the layout of {@link Commands}.
      *
      * @param frame an untrusted head and body
+     * @throws UnknownMessageException if the frame is well formed, but its message is of an unknown kind
      * @throws WireException if the frame is invalid
      */
     public static ClientMessage decode(Bytes frame) throws WireException {
@@ -188,11 +193,12 @@ public final class ClientCodec {
                             .setBodyBytes(result.payload().length())
                             .setStatusValue(toNumber(result.status()))
                             .setSlot(result.slot())
+                            .setErrorCodeValue(result.code().number())
                             .build());
         } else if (message instanceof ClientMessage.NotLeader refusal) {
             return new OutgoingHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
         } else if (message instanceof ClientMessage.AdminRequest adminRequest) {
-            return OperatorFields.of(adminRequest);
+            return new OutgoingHeader(ClientHead.ADMIN_REQUEST_FIELD_NUMBER, adminRequest.fields());
         } else if (message instanceof ClientMessage.AdminResponse response) {
             return OperatorFields.of(response);
         } else if (message instanceof ClientMessage.Routed routed) {
@@ -206,7 +212,7 @@ public final class ClientCodec {
         } else if (message instanceof ClientMessage.Unrouted unrouted) {
             return RoutingFields.of(unrouted);
         } else if (message instanceof ClientMessage.HostRequest request) {
-            return RoutingFields.of(request);
+            return new OutgoingHeader(ClientHead.HOST_REQUEST_FIELD_NUMBER, request.fields());
         }
         return ofMembers(message);
     }
@@ -285,7 +291,8 @@ public final class ClientCodec {
                         result.getId(),
                         fromNumber(result.getStatusValue()),
                         body.take(result.getBodyBytes()),
-                        HeaderFields.notNegative("the slot of a response", result.getSlot()));
+                        HeaderFields.notNegative("the slot of a response", result.getSlot()),
+                        ErrorCode.fromNumber(result.getErrorCodeValue()));
             }
             case ClientHead.NOT_LEADER_FIELD_NUMBER -> {
                 return notLeader(in);
@@ -306,7 +313,7 @@ public final class ClientCodec {
                 return RoutingFields.readUnrouted(in);
             }
             case ClientHead.HOST_REQUEST_FIELD_NUMBER -> {
-                return RoutingFields.readHostRequest(in, body);
+                return OperatorFields.readHostRequest(in, body);
             }
             case ClientHead.ADMIN_REQUEST_FIELD_NUMBER -> {
                 return OperatorFields.readRequest(in);
@@ -361,8 +368,29 @@ public final class ClientCodec {
             case ClientHead.PROGRESS_FIELD_NUMBER -> {
                 return new ClientMessage.ChangeProgress(RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
             }
-            default -> throw HeaderFields.unknownKind("message", kind);
+            default -> throw new UnknownMessageException(kind, readUnknownId(in));
         }
+    }
+
+    /** Checks the rest of a head whose message is of an unknown kind. {@return the id in the message, or 0} */
+    private static long readUnknownId(CodedInputStream in) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
+        long id = 0;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag == ID_TAG) {
+                id = in.readInt64();
+            } else {
+                HeaderFields.skip(in, tag);
+            }
+        }
+        HeaderFields.endMessage(in, outer);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (HeaderFields.kind(tag) != 0) {
+                throw HeaderFields.bad("a frame with two messages");
+            }
+            HeaderFields.skip(in, tag);
+        }
+        return id;
     }
 
     // Results and addresses are decoded by hand, so that each is validated before the next is allocated.

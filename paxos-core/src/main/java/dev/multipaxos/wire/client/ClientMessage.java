@@ -7,7 +7,11 @@ import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.proto.ClientProto;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
+import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
 import dev.multipaxos.wire.stored.LogPart;
 import java.util.Collections;
 import java.util.List;
@@ -141,7 +145,12 @@ public sealed interface ClientMessage {
      * @param slot the last applied slot when the query ran; 0 if the query has no result or the member does not report
      *     the slot
      */
-    record QueryResult(long id, Status status, Bytes payload, long slot) implements ClientMessage {
+    record QueryResult(long id, Status status, Bytes payload, long slot, ErrorCode code) implements ClientMessage {
+        /** Creates the response for a query that has not failed. */
+        public QueryResult(long id, Status status, Bytes payload, long slot) {
+            this(id, status, payload, slot, ErrorCode.NONE);
+        }
+
         /** Creates the response for a query that has no result. */
         public QueryResult(long id, Status status, Bytes payload) {
             this(id, status, payload, 0);
@@ -311,35 +320,6 @@ public sealed interface ClientMessage {
         }
     }
 
-    /** An admin operation, which any member can be asked to perform. */
-    enum Task {
-        /** Return the member's status. */
-        STATUS,
-        /** Transfer leadership. */
-        TRANSFER_LEADERSHIP,
-        /** Ensure that a snapshot includes the given slot, and return the snapshot's identity. */
-        SNAPSHOT,
-        /** Return a part of a snapshot. */
-        SNAPSHOT_PART,
-        /** Return the chosen values starting at a slot. */
-        LOG,
-        /**
-         * Wait until the member could serve a linearizable read, and return the last executed slot. A member whose
-         * version does not support this task treats it as {@link #STATUS}.
-         */
-        READ_INDEX,
-        /**
-         * Finish the rotation of the encryption keys. In the request, {@code slot} is a number that identifies the
-         * rotation, and {@code bytes} is the rotation's deadline in milliseconds. The response is {@code UNKNOWN} until
-         * the rotation has ended.
-         */
-        ROTATE_KEYS,
-        /** Renew a backup's lease. A member whose version has no leases treats this as {@link #STATUS}. */
-        RENEW_LEASE,
-        /** End a backup's lease. A member whose version has no leases treats this as {@link #STATUS}. */
-        END_LEASE
-    }
-
     /**
      * The lease under which a member keeps what a backup has yet to copy.
      *
@@ -353,35 +333,52 @@ public sealed interface ClientMessage {
     /**
      * An admin request. The member responds with {@link AdminResponse}.
      *
-     * @param id the request id, chosen by the sender
-     * @param task the operation
-     * @param node for {@code TRANSFER_LEADERSHIP}, the new leader, or 0 for the most up-to-date member
-     * @param slot for {@code SNAPSHOT}, a slot that the snapshot must include; for {@code SNAPSHOT_PART}, the
-     *     snapshot's last slot; for {@code LOG}, the first requested slot
-     * @param bytes for {@code SNAPSHOT_PART}, the size of the complete snapshot
-     * @param checksum for {@code SNAPSHOT_PART}, the checksum of the complete snapshot
-     * @param offset for {@code SNAPSHOT_PART}, the offset of the part
-     * @param maxBytes for {@code SNAPSHOT_PART} and {@code LOG}, the approximate maximum size of the response
-     * @param lease for {@code SNAPSHOT_PART}, {@code LOG} and the tasks of leases
+     * @param fields the task and its arguments, which {@code client.proto} describes
      */
-    record AdminRequest(
-            long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes, Lease lease)
-            implements ClientMessage {
+    record AdminRequest(ClientProto.AdminRequest fields) implements ClientMessage {
 
-        /** Creates a request without a lease. */
-        public AdminRequest(
-                long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes) {
-            this(id, task, node, slot, bytes, checksum, offset, maxBytes, Lease.NONE);
+        public AdminRequest(ClientProto.AdminRequest.Builder fields) {
+            this(fields.build());
         }
 
         /** Creates a request that needs only a node and a slot. */
         public AdminRequest(Task task, int node, long slot) {
-            this(1, task, node, slot, 0, 0, 0, 0);
+            this(builder(task).setNode(node).setSlot(slot));
         }
 
-        /** {@return a copy with another request id} */
-        public AdminRequest withId(long other) {
-            return new AdminRequest(other, task, node, slot, bytes, checksum, offset, maxBytes, lease);
+        public static ClientProto.AdminRequest.Builder builder(Task task) {
+            return ClientProto.AdminRequest.newBuilder().setId(1).setTask(task);
+        }
+
+        public long id() {
+            return fields.getId();
+        }
+
+        /** {@return the task; {@code UNRECOGNIZED} if a later version has added it} */
+        public Task task() {
+            return fields.getTask();
+        }
+
+        public Lease lease() {
+            return new Lease(fields.getLease(), fields.getLeaseHoldsLog());
+        }
+
+        /** {@return whether the request only renews or ends a lease} */
+        public boolean isForLease() {
+            return task() == Task.STATUS && fields.getLease() != 0;
+        }
+
+        /** {@return whether the request asks for the status, and not for a read index or a lease} */
+        public boolean isForStatus() {
+            return task() == Task.STATUS && !isForLease() && !fields.getReadIndex();
+        }
+
+        public AdminRequest withId(long id) {
+            return new AdminRequest(fields.toBuilder().setId(id));
+        }
+
+        public AdminRequest withLease(Lease lease) {
+            return new AdminRequest(fields.toBuilder().setLease(lease.id()).setLeaseHoldsLog(lease.holdsLog()));
         }
     }
 
@@ -391,19 +388,36 @@ public sealed interface ClientMessage {
      * @param id the request id
      * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
      *     repeated. {@code OVERLOADED} means that the member is busy. {@code OUTSIDE_WINDOW} means that the log starts
-     *     after the requested slot. {@code REFUSED} means that the operator is not authorized
+     *     after the requested slot. {@code REFUSED} means that the request was not executed
      * @param slot for {@code TRANSFER_LEADERSHIP}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last
      *     slot; for {@code LOG}, the last slot whose chosen value the member can provide
      * @param bytes for {@code SNAPSHOT}, the snapshot's size
      * @param checksum for {@code SNAPSHOT}, the snapshot's checksum
      * @param body a status, a part of a snapshot, or a {@link LogPart}; on failure, a human-readable reason
      */
-    record AdminResponse(long id, Status status, long slot, long bytes, int checksum, Bytes body)
+    record AdminResponse(long id, Status status, long slot, long bytes, int checksum, Bytes body, ErrorCode code)
             implements ClientMessage {
+
+        /** Creates a response that is not a refusal. */
+        public AdminResponse(long id, Status status, long slot, long bytes, int checksum, Bytes body) {
+            this(id, status, slot, bytes, checksum, body, ErrorCode.NONE);
+        }
 
         /** Creates a response that explains why the operation failed or has not finished. */
         public AdminResponse(long id, Status status, String why) {
             this(id, status, 0, 0, 0, Bytes.utf8(why));
+        }
+
+        public static AdminResponse refused(long id, ErrorCode code, String why) {
+            return new AdminResponse(id, Status.REFUSED, 0, 0, 0, Bytes.utf8(why), code);
+        }
+
+        /** {@return the response to a request that a later version has added} */
+        public static AdminResponse unsupported(long id, String request) {
+            return refused(
+                    id,
+                    ErrorCode.UNSUPPORTED,
+                    "its library version does not support " + request + ". Upgrade it first");
         }
     }
 
@@ -495,63 +509,32 @@ public sealed interface ClientMessage {
         }
     }
 
-    /** An admin operation of a host as a whole. */
-    enum HostTask {
-        /** Return the log position of this host's replica of each group whose id is greater than {@code number}. */
-        POSITIONS,
-        /** Propose no values in any group for {@code number} milliseconds; 0 ends the pause. */
-        PAUSE,
-        /**
-         * Create {@code group} for a restore from a backup. The body is the command that adds the group to the catalog.
-         * The sender learns the outcome with {@link #POLL}.
-         */
-        CREATE_SEEDED,
-        /**
-         * Store a part of the data of the restored {@code group}, whose id is {@code number}. The status is {@code
-         * ALREADY_ACKNOWLEDGED} if the replica needs no data, and {@code OVERLOADED} if the host is not ready.
-         */
-        SEED,
-        /** Return a {@link GroupPage} of the groups whose ids are greater than {@code number}. */
-        LIST_GROUPS,
-        /**
-         * Drain the host for {@code number} seconds: transfer the leadership of all its groups to other hosts. The
-         * value 0 ends the drain.
-         */
-        DRAIN,
-        /** Move the replica of {@code group} from {@code host} to the host {@code number}. */
-        MOVE,
-        /** Cancel the move of {@code group}. */
-        CANCEL_MOVE,
-        /** Set the number of replicas of {@code group} to {@code number}. */
-        SET_REPLICAS,
-        /** Spread the groups evenly over the hosts. */
-        SPREAD,
-        /** Move all groups off {@code host}, and remove that host from the cluster. */
-        RETIRE,
-        /**
-         * Return the state of a change that an earlier request, such as {@link #MOVE}, has started. {@code number} is
-         * the ticket (the id) of the change. While the change runs, the response has the status {@code UNKNOWN}, the
-         * ticket in {@code slot}, and the number of moves in progress in {@code bytes}. The final status is {@code OK},
-         * {@code REFUSED} if the change was not executed, or {@code QUERY_FAILED} if its outcome is unknown.
-         */
-        POLL
-    }
-
     /**
      * An admin request to a host as a whole. The host responds with {@link AdminResponse}.
      *
-     * @param id the request id, chosen by the sender
-     * @param task the operation, which defines the meaning of the other components
-     * @param group the name of a group, or empty
-     * @param host the id of a host, or 0
-     * @param number a further argument, or 0
+     * @param fields the task and its arguments, which {@code client.proto} describes
      * @param body further data, or empty
      */
-    record HostRequest(long id, HostTask task, String group, int host, int number, Bytes body)
-            implements ClientMessage {
-        /** Creates a request without a body. */
+    record HostRequest(ClientProto.HostRequest fields, Bytes body) implements ClientMessage {
+
+        public HostRequest(ClientProto.HostRequest.Builder fields, Bytes body) {
+            this(fields.setBodyBytes(body.length()).build(), body);
+        }
+
+        public HostRequest(long id, HostTask task, String group, int host, int number, Bytes body) {
+            this(builder(id, task).setGroup(group).setHost(host).setNumber(number), body);
+        }
+
         public HostRequest(long id, HostTask task, String group, int host, int number) {
             this(id, task, group, host, number, Bytes.EMPTY);
+        }
+
+        public static ClientProto.HostRequest.Builder builder(long id, HostTask task) {
+            return ClientProto.HostRequest.newBuilder().setId(id).setTask(task);
+        }
+
+        public long id() {
+            return fields.getId();
         }
     }
 }

@@ -6,7 +6,6 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
 import dev.multipaxos.wire.peer.OutgoingHeader;
 import dev.multipaxos.wire.proto.ClientProto;
@@ -20,8 +19,6 @@ final class RoutingFields {
     private static final Parser<ClientProto.Located> LOCATED = HeaderFields.parser(ClientProto.Located.parser());
     private static final Parser<ClientProto.Named> NAMED = HeaderFields.parser(ClientProto.Named.parser());
     private static final Parser<ClientProto.Unrouted> UNROUTED = HeaderFields.parser(ClientProto.Unrouted.parser());
-    private static final Parser<ClientProto.HostRequest> HOST_REQUEST =
-            HeaderFields.parser(ClientProto.HostRequest.parser());
 
     private RoutingFields() {}
 
@@ -129,51 +126,5 @@ final class RoutingFields {
         }
         return new ClientMessage.Unrouted(
                 unrouted.getId(), unrouted.getUnknown(), unrouted.getReason(), unrouted.getAddressesList());
-    }
-
-    static OutgoingHeader of(ClientMessage.HostRequest request) {
-        return new OutgoingHeader(
-                ClientHead.HOST_REQUEST_FIELD_NUMBER,
-                ClientProto.HostRequest.newBuilder()
-                        .setId(request.id())
-                        .setTask(toProto(request.task()))
-                        .setGroup(request.group())
-                        .setHost(request.host())
-                        .setNumber(request.number())
-                        .setBodyBytes(request.body().length())
-                        .build());
-    }
-
-    static ClientMessage readHostRequest(CodedInputStream in, Body body) throws IOException {
-        ClientProto.HostRequest request = HeaderFields.readMessage(in, HOST_REQUEST);
-        for (HostTask task : HostTask.values()) {
-            if (toProto(task) == request.getTask()) {
-                return new ClientMessage.HostRequest(
-                        request.getId(),
-                        task,
-                        request.getGroup(),
-                        (int) HeaderFields.notNegative("a host", request.getHost()),
-                        (int) HeaderFields.notNegative("the argument of a request", request.getNumber()),
-                        body.take(request.getBodyBytes()));
-            }
-        }
-        throw HeaderFields.unknownKind("task", request.getTaskValue());
-    }
-
-    private static ClientProto.HostTask toProto(HostTask task) {
-        return switch (task) {
-            case POSITIONS -> ClientProto.HostTask.HOST_TASK_POSITIONS;
-            case CREATE_SEEDED -> ClientProto.HostTask.HOST_TASK_CREATE_SEEDED;
-            case SEED -> ClientProto.HostTask.HOST_TASK_SEED;
-            case PAUSE -> ClientProto.HostTask.HOST_TASK_PAUSE;
-            case LIST_GROUPS -> ClientProto.HostTask.HOST_TASK_LIST_GROUPS;
-            case DRAIN -> ClientProto.HostTask.HOST_TASK_DRAIN;
-            case MOVE -> ClientProto.HostTask.HOST_TASK_MOVE;
-            case CANCEL_MOVE -> ClientProto.HostTask.HOST_TASK_CANCEL_MOVE;
-            case SET_REPLICAS -> ClientProto.HostTask.HOST_TASK_SET_REPLICAS;
-            case SPREAD -> ClientProto.HostTask.HOST_TASK_SPREAD;
-            case RETIRE -> ClientProto.HostTask.HOST_TASK_RETIRE;
-            case POLL -> ClientProto.HostTask.HOST_TASK_POLL;
-        };
     }
 }

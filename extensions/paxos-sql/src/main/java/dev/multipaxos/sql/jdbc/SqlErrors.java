@@ -3,6 +3,7 @@ package dev.multipaxos.sql.jdbc;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.wire.ErrorCode;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
@@ -127,14 +128,11 @@ public final class SqlErrors {
         return new SQLTransientConnectionException(message, "08006", failure);
     }
 
-    /**
-     * {@return whether the member's authorizer (its access control) has denied the request} A denied read has no
-     * exception class of its own, so only the message identifies it.
-     */
+    /** {@return whether the member's authorizer has denied the request} */
     private static boolean isDenied(Exception cause) {
         return cause instanceof SqlFailure failure
                 ? failure.kind() == Failure.Kind.DENIED
-                : String.valueOf(cause.getMessage()).contains("denied by the authorizer");
+                : ErrorCode.DENIED.isAttachedTo(cause);
     }
 
     /** Reports an unknown outcome as a non-transient exception, because frameworks retry transient failures. */

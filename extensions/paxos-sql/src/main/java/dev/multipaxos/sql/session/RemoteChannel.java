@@ -16,6 +16,7 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.util.RetryGuard;
+import dev.multipaxos.wire.ErrorCode;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -258,8 +259,7 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     private static PaxosException failed(PaxosException e, boolean mayExecute, boolean wasReceived) {
-        if (e instanceof PaxosException.QueryFailed
-                && String.valueOf(e.getMessage()).contains("later version")) {
+        if (ErrorCode.UNSUPPORTED.isAttachedTo(e)) {
             throw SqlFailure.notUpgraded().rolledBack();
         } else if (!mayExecute || e.mayHaveBeenApplied() || (e instanceof PaxosException.QueryFailed && !wasReceived)) {
             return e;

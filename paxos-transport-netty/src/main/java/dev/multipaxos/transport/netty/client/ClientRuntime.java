@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashSet;
@@ -49,9 +50,6 @@ public final class ClientRuntime {
 
     private static final long TIMEOUT_CHECK_MILLIS = 20;
     private static final long WATCH_CHECK_NANOS = 200_000_000;
-
-    /** What a server says when it has reached its limit of clients. A refusal contains only text. */
-    private static final String SERVER_FULL = "(option clientConnectionsMax)";
 
     private final Connector connector;
     private final Callbacks callbacks;
@@ -156,8 +154,8 @@ public final class ClientRuntime {
         onServerFull = action;
     }
 
-    void onUnreachable(String why) {
-        if (why.contains(SERVER_FULL)) {
+    void onUnreachable(ErrorCode code) {
+        if (code == ErrorCode.TOO_MANY_CLIENTS) {
             onServerFull.run();
         }
     }

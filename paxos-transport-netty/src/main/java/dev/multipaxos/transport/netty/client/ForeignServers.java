@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.wire.ErrorCode;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,12 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * have turned out to belong to another cluster since the client's last result. Thread-safe.
  */
 final class ForeignServers {
-    /** How the reason starts if the client rejects a server of another cluster. */
-    private static final String REJECTED = "it belongs to ";
-
-    /** What a server says when it refuses the client of another cluster. A refusal contains only text. */
-    private static final String REFUSED = ": the client expects cluster ";
-
     private final Set<HostPort> configured;
     private final Set<HostPort> foreign = ConcurrentHashMap.newKeySet();
 
@@ -24,8 +19,8 @@ final class ForeignServers {
         this.configured = Set.copyOf(configured);
     }
 
-    void onRejected(HostPort server, String reason) {
-        if ((reason.startsWith(REJECTED) || reason.contains(REFUSED)) && configured.contains(server)) {
+    void onRejected(HostPort server, ErrorCode code) {
+        if (code == ErrorCode.OTHER_CLUSTER && configured.contains(server)) {
             foreign.add(server);
         }
     }

@@ -6,6 +6,7 @@ import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
@@ -193,9 +194,11 @@ public final class QueryCalls {
                 }
                 query.succeed(result.payload(), link.hostedGroup(), result.slot());
             }
-            case QUERY_FAILED ->
-                query.fail(new PaxosException.QueryFailed(
-                        PeerText.oneLine(result.payload().toUtf8())));
+            case QUERY_FAILED -> {
+                String why = PeerText.oneLine(result.payload().toUtf8());
+                query.fail(
+                        RefusalTexts.codeOfResponse(result.code(), why).attachTo(new PaxosException.QueryFailed(why)));
+            }
             case OVERLOADED ->
                 query.fail(new PaxosException.Overloaded(
                         "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again later"));

@@ -14,9 +14,9 @@ import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.TransientRefusal;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -308,9 +308,13 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     /** Closes the connection in order to try another member, and avoids this member for a while. */
     public void failed(String why) {
+        failed(ErrorCode.OTHER, why);
+    }
+
+    public void failed(ErrorCode code, String why) {
         if (admitted != null) {
             servers.failed(server);
-            runtime.foreignServers().onRejected(server, why);
+            runtime.foreignServers().onRejected(server, code);
             disconnect(why);
         }
     }
@@ -355,12 +359,12 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     @Override
-    public void onUnreachable(HostPort address, String why) {
+    public void onUnreachable(HostPort address, ErrorCode code, String why) {
         race = null;
         servers.failed(address);
         lastError = address + ": " + why;
         LOG.debug("{} cannot be reached: {}", address, why);
-        runtime.onUnreachable(why);
+        runtime.onUnreachable(code);
         connectAfter(servers.pauseNanos());
     }
 
@@ -478,20 +482,20 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     @Override
     public void onError(HostPort from, String problem) {
-        onProblem(server, PeerText.oneLine(problem), opened == null ? null : opened.channel());
+        onProblem(server, ErrorCode.OTHER, PeerText.oneLine(problem), opened == null ? null : opened.channel());
     }
 
     @Override
-    public void onProblem(HostPort address, String what, @Nullable Channel channel) {
+    public void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel) {
         servers.failed(address);
-        runtime.foreignServers().onRejected(address, what);
+        runtime.foreignServers().onRejected(address, code);
         lastError = address + ": " + what;
         String alike = Connection.withoutLocalPort(channel, lastError);
         if (!errorsLogged.contains(alike)) {
             if (errorsLogged.size() < ERRORS_LOGGED_MAX) {
                 errorsLogged.add(alike);
             }
-            LOG.atLevel(TransientRefusal.matches(what) ? Level.INFO : Level.WARN)
+            LOG.atLevel(code == ErrorCode.TRANSIENT ? Level.INFO : Level.WARN)
                     .log("cannot use server {}: {}", address, what);
         }
     }

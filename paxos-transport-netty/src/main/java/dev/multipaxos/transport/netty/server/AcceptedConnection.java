@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -176,7 +177,7 @@ public final class AcceptedConnection extends Connection {
 
     /** Tells a client that the coming close is no crash. May be called from any thread. */
     void announceShutdown() {
-        channel.writeAndFlush(Frame.encode(channel.alloc(), Frame.REFUSED, Bytes.utf8(SHUTTING_DOWN)));
+        channel.writeAndFlush(Frame.encode(channel.alloc(), Frame.REFUSED, Bytes.utf8(RefusalTexts.SHUTTING_DOWN)));
     }
 
     /** Closes the connection after all previously queued writes. May be called from any thread. */

@@ -8,7 +8,8 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -235,7 +236,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     }
 
     void warnOfRefusal(Channel channel, String remote, String what, String reason) {
-        if (!TransientRefusal.matches(reason)) {
+        if (RefusalTexts.codeOfConnection(reason) != ErrorCode.TRANSIENT) {
             rateLimitedWarnings.refusal(remote, what, reason, task -> inAMinute(channel, task));
         }
     }

@@ -15,8 +15,9 @@ import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.RefusalTexts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
@@ -54,7 +55,7 @@ public final class PeerLink {
      * than the maximum backoff.
      */
     private static final int STABLE_FACTOR = 4;
-    /** How long a {@link TransientRefusal} may last before it is logged as a warning. */
+    /** How long a refusal with the code {@link ErrorCode#TRANSIENT} may last before it is logged as a warning. */
     private static final long REFUSAL_GRACE_NANOS = 60_000_000_000L;
 
     /** The resources that the links of one transport share. */
@@ -286,7 +287,8 @@ public final class PeerLink {
         }
         refused = true;
         wasUnreachable = false;
-        boolean isExpected = TransientRefusal.matches(reason) && nowNanos - refusedSinceNanos < REFUSAL_GRACE_NANOS;
+        boolean isExpected = RefusalTexts.codeOfConnection(reason) == ErrorCode.TRANSIENT
+                && nowNanos - refusedSinceNanos < REFUSAL_GRACE_NANOS;
         Level level = isExpected ? Level.INFO : Level.WARN;
         logOnce(
                 level + Connection.withoutLocalPort(channel, reason),

@@ -7,6 +7,7 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
@@ -108,7 +109,7 @@ final class Relay {
     }
 
     private void refuseAsUnreachable(String why) {
-        refuseClient(Connection.UNREACHABLE + member() + ": " + why);
+        refuseClient(RefusalTexts.UNREACHABLE + member() + ": " + why);
     }
 
     private void refuseClient(String reason) {

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
@@ -140,6 +141,10 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         return error;
     }
 
+    ErrorCode errorCode() {
+        return connection == null ? ErrorCode.OTHER : connection.errorCode();
+    }
+
     @Nullable
     Channel channel() {
         return connection == null ? null : connection.channel();
@@ -156,7 +161,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
 
     /** {@return whether a relay has reported that the requested member does not respond} */
     boolean isMemberUnreachable() {
-        return connection != null && connection.isMemberUnreachable();
+        return isRelayed() && errorCode() == ErrorCode.MEMBER_UNREACHABLE;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.wire.ErrorCode;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     private boolean hasTriedOthers;
     private int repeats;
     private String relayError = "";
+    private boolean isRelayFull;
     private boolean isDone;
 
     /** Creates a race. {@code turn} selects among several addresses of a name. */
@@ -145,7 +147,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     @Override
     public void onProblem(ConnectionAttempt attempt) {
         if (!isDone && attempt == direct && !attempt.isMemberUnreachable()) {
-            link.onProblem(attempt.server(), attempt.error(), attempt.channel());
+            link.onProblem(attempt.server(), attempt.errorCode(), attempt.error(), attempt.channel());
         }
     }
 
@@ -166,6 +168,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         running.remove(attempt);
         if (attempt != direct && target.member() != 0) {
             relayError = "; through " + attempt.server() + ": " + error;
+            isRelayFull = attempt.errorCode() == ErrorCode.TOO_MANY_CLIENTS;
         }
         if (attempt == direct && isRelayPromising()) {
             tryNext();
@@ -193,6 +196,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private void fail(String directError) {
         cancel();
-        link.onUnreachable(target.address(), directError + relayError);
+        ErrorCode code = isRelayFull ? ErrorCode.TOO_MANY_CLIENTS : direct.errorCode();
+        link.onUnreachable(target.address(), code, directError + relayError);
     }
 }

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.wire.ErrorCode;
 import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +18,10 @@ public interface ConnectionUser {
     void onConnected(HostPort address, ConnectionAttempt winner);
 
     /** Handles a race in which no attempt has succeeded. */
-    void onUnreachable(HostPort address, String why);
+    void onUnreachable(HostPort address, ErrorCode code, String why);
 
     /** Records an error of a server, and logs it unless it is a repetition. */
-    void onProblem(HostPort address, String what, @Nullable Channel channel);
+    void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel);
 
     /** Reports that a server whose connection broke has responded to a new handshake. */
     void onRecovered(HostPort address);

@@ -7,6 +7,9 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -58,7 +61,7 @@ public final class ServerConnection extends Connection {
     private Listener listener;
     private boolean isRelayed;
     private boolean wasRefused;
-    private boolean isMemberUnreachable;
+    private ErrorCode errorCode = ErrorCode.OTHER;
 
     /** Creates a connection that asks for a member, or for the member at the address if the id is 0. */
     public ServerConnection(
@@ -85,9 +88,9 @@ public final class ServerConnection extends Connection {
         return isRelayed;
     }
 
-    /** {@return whether the relay has refused the connection because the requested member does not respond} */
-    boolean isMemberUnreachable() {
-        return isMemberUnreachable;
+    /** {@return why either side has refused the connection} The code is set before {@link Listener#onError}. */
+    public ErrorCode errorCode() {
+        return errorCode;
     }
 
     /** {@return whether the server has closed the connection with a reason} */
@@ -159,9 +162,14 @@ public final class ServerConnection extends Connection {
                     + settings.group();
         }
         if (listener.cluster() != 0 && member.cluster() != listener.cluster()) {
-            return "it belongs to a different cluster than the previous servers: check the servers'" + " addresses";
+            errorCode = ErrorCode.OTHER_CLUSTER;
+            return "it belongs to a different cluster than the previous servers: check the servers' addresses";
         }
-        return listener.instanceProblem(member.instanceId());
+        String problem = listener.instanceProblem(member.instanceId());
+        if (problem != null && InstanceId.isKnown(member.instanceId())) {
+            errorCode = ErrorCode.OTHER_CLUSTER;
+        }
+        return problem;
     }
 
     @Override
@@ -175,8 +183,8 @@ public final class ServerConnection extends Connection {
     @Override
     public void onRefused(String reason) {
         wasRefused = true;
-        isMemberUnreachable = isRelayed && reason.startsWith(UNREACHABLE);
-        if (!reason.equals(SHUTTING_DOWN)) {
+        errorCode = RefusalTexts.codeOfConnection(reason);
+        if (errorCode != ErrorCode.SHUTTING_DOWN) {
             listener.onError(server, "it refused the connection: " + reason);
         }
     }

@@ -10,6 +10,7 @@ import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
@@ -191,7 +192,7 @@ final class CatalogLocator implements Locator, Route {
         endLocate();
         calls.restartWait();
         if (!response.denial().isEmpty()) {
-            failWaiting(call -> denied(call, response.denial()));
+            failWaiting(call -> ErrorCode.DENIED.attachTo(denied(call, response.denial())));
             return;
         } else if (response.group() == 0) {
             switchToGroup(0);

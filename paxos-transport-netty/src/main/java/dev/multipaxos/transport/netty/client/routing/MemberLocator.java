@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.client.ParkedConnections;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Collection;
 import java.util.HashMap;
@@ -206,9 +207,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
      */
     private boolean accepts(ServerLink link, KnownMembershipVersion version, ClientMessage.Description members) {
         if (!version.onDescription(members)) {
-            link.failed("it belongs to a different cluster than the previous servers, although both"
-                    + " have the same bootstrap configuration: one of the two clusters was"
-                    + " bootstrapped by running an old start command on empty directories");
+            link.failed(
+                    ErrorCode.OTHER_CLUSTER,
+                    "it belongs to a different cluster than the previous servers, although both"
+                            + " have the same bootstrap configuration: one of the two clusters was"
+                            + " bootstrapped by running an old start command on empty directories");
             return false;
         } else if (version.isBehind() && (version == nearestVersion || wantsLatest())) {
             leaveLagging(link);
