@@ -75,6 +75,7 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.store to
             dev.multipaxos.testkit;
     exports dev.multipaxos.wire to
+            dev.multipaxos.sql,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.catalog to

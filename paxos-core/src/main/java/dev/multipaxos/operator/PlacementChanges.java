@@ -2,7 +2,7 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.remote.PlacementClient;
-import dev.multipaxos.wire.client.ClientMessage.HostTask;
+import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
 import java.io.IOException;
 
 /**

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.wire.RefusalTexts;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +17,6 @@ import java.util.stream.Stream;
  * cluster. The requests run during the survey, so that a silent address does not cost a second timeout.
  */
 final class NonMembers {
-
-    /**
-     * A node without an id refuses the connection with this text, followed by the reason why it waits. The refusal has
-     * no error code.
-     */
-    private static final String REFUSAL = " has an empty directory and has not joined its cluster yet: ";
 
     private static final long GRACE_MILLIS = 500;
 
@@ -43,15 +38,11 @@ final class NonMembers {
     }
 
     private static Optional<Node> waiting(String address, String failure) {
-        int start = failure.indexOf(REFUSAL);
-        return start < 0
+        String reason = RefusalTexts.reasonForWaiting(failure);
+        return reason == null
                 ? Optional.empty()
                 : Optional.of(new Node(
-                        address,
-                        NodeStatus.builder()
-                                .node(0)
-                                .joining(failure.substring(start + REFUSAL.length()))
-                                .build()));
+                        address, NodeStatus.builder().node(0).joining(reason).build()));
     }
 
     /** {@return the nodes at the given addresses, and at those of absent members, that are not among the members} */

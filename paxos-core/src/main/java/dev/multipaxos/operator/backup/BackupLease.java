@@ -4,7 +4,7 @@ import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
-import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -58,7 +58,7 @@ public final class BackupLease implements AutoCloseable {
     /** {@return a request for a member's log} The member releases the slots that it sends in response. */
     synchronized AdminRequest logRequest(String member, long slot, int maxBytes) {
         Lease lease = members.contains(member) ? new Lease(id, holdsLogs) : Lease.NONE;
-        return new AdminRequest(1, Task.LOG, 0, slot, 0, 0, 0, maxBytes, lease);
+        return new AdminRequest(AdminRequest.builder(Task.LOG).setSlot(slot).setMaxBytes(maxBytes)).withLease(lease);
     }
 
     private void renewLater(long renewed) {
@@ -67,7 +67,7 @@ public final class BackupLease implements AutoCloseable {
             if (!holders.isEmpty()) {
                 renewLater(renewed);
                 // Failures are ignored, because the next renewal is in time too.
-                CompletableFuture<?> unused = send(holders, Task.RENEW_LEASE, renewed);
+                CompletableFuture<?> unused = send(holders, renewed, false);
             }
         });
     }
@@ -76,8 +76,9 @@ public final class BackupLease implements AutoCloseable {
         return ofLease == id ? List.copyOf(members) : List.of();
     }
 
-    private CompletableFuture<?> send(List<String> holders, Task task, long lease) {
-        AdminRequest request = new AdminRequest(1, task, 0, 0, 0, 0, 0, 0, new Lease(lease, false));
+    private CompletableFuture<?> send(List<String> holders, long lease, boolean ends) {
+        AdminRequest request = new AdminRequest(
+                AdminRequest.builder(Task.STATUS).setLease(lease).setLeaseEnds(ends));
         return CompletableFuture.allOf(
                 holders.stream().map(member -> send(member, request)).toArray(CompletableFuture<?>[]::new));
     }
@@ -100,7 +101,7 @@ public final class BackupLease implements AutoCloseable {
             ended = id;
             members.clear();
         }
-        send(holders, Task.END_LEASE, ended)
+        send(holders, ended, true)
                 .handle((all, failure) -> true)
                 .completeOnTimeout(false, END_MILLIS, TimeUnit.MILLISECONDS)
                 .join();

@@ -9,7 +9,7 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupPosition;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
-import dev.multipaxos.wire.client.ClientMessage.HostTask;
+import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

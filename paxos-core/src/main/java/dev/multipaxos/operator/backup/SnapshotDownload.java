@@ -8,7 +8,7 @@ import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -81,16 +81,13 @@ final class SnapshotDownload {
 
     /** Requests the next part. */
     CompletableFuture<AdminResponse> request() {
-        AdminRequest request = new AdminRequest(
-                1,
-                Task.SNAPSHOT_PART,
-                0,
-                id.slot(),
-                id.bytes(),
-                id.checksum(),
-                offset,
-                partBytes,
-                lease.forSnapshot(member));
+        AdminRequest request = new AdminRequest(AdminRequest.builder(Task.SNAPSHOT_PART)
+                        .setSlot(id.slot())
+                        .setBytes(id.bytes())
+                        .setChecksum(id.checksum())
+                        .setOffset(offset)
+                        .setMaxBytes(partBytes))
+                .withLease(lease.forSnapshot(member));
         sentNanos = System.nanoTime();
         if (delayMillis == 0) {
             startNanos = sentNanos;

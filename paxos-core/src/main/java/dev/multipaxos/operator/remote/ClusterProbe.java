@@ -7,6 +7,7 @@ import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -213,6 +214,8 @@ public final class ClusterProbe {
         private final Set<String> relaying = new HashSet<>(); // The addresses that await a response through a relay.
         // The addresses at which their own member has responded. The transport's threads add to this set.
         private final Set<String> reached = ConcurrentHashMap.newKeySet();
+        // The codes of the failed requests. The transport's threads add to this set.
+        private final Set<ErrorCode> errorCodes = ConcurrentHashMap.newKeySet();
         private String gateway = ""; // The first address at which a member has responded, or empty.
         private final boolean endsAtFirstResponse;
         private String foreign = ""; // The address of a node that belongs to another cluster, or empty.
@@ -250,13 +253,15 @@ public final class ClusterProbe {
                 if (name != null && isUnknownToMajority(redirects)) {
                     throw new PaxosException.NotHere("there is no group named " + PeerText.quoted(name), List.of());
                 }
-                throw new PaxosException.Unavailable((redirects.isEmpty()
+                PaxosException failure = new PaxosException.Unavailable((redirects.isEmpty()
                                 ? "no member responded within " + Waits.text(requests.timeout())
                                 : "no responding host runs the group")
                         + ":"
                         + contacted.stream()
                                 .map(address -> "\n  " + address + ": " + failure(address))
                                 .collect(Collectors.joining()));
+                errorCodes.forEach(code -> code.attachTo(failure));
+                throw redirects.isEmpty() ? ErrorCode.NO_RESPONSE.attachTo(failure) : failure;
             }
             ClusterSurvey survey = result();
             learned = survey.members().stream()
@@ -296,6 +301,9 @@ public final class ClusterProbe {
         private boolean arrive(
                 String address, @Nullable Response response, @Nullable Throwable failure, boolean isRelayed) {
             String why = failure == null ? "" : Waits.reason(address, failure);
+            if (failure != null) {
+                errorCodes.addAll(ErrorCode.attachedTo(Objects.requireNonNullElse(failure.getCause(), failure)));
+            }
             return arrivals.add(
                     new Arrival(response == null ? new Response(address, null, null, why) : response, isRelayed));
         }

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.EncodedService;
@@ -18,6 +19,7 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -279,9 +281,9 @@ final class ClientQueries {
                 return true;
             }
             LockCall lock = isFeed ? LockCall.of(queryBytes) : null;
-            String refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, action(lock));
+            Denial refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, action(lock));
             if (refusal != null) {
-                end(Status.QUERY_FAILED, clipped(refusal));
+                end(Status.QUERY_FAILED, clipped(refusal.text()), 0, refusal.code());
                 return true;
             }
             if (lock != null) {
@@ -305,7 +307,7 @@ final class ClientQueries {
                 throw e;
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayRespond.getAsBoolean()) {
-                    end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));
+                    reject(ReplacedJar.reason(thrown));
                 }
                 return isDone();
             } finally {
@@ -386,7 +388,7 @@ final class ClientQueries {
             if (result.length() > responseBytesMax) {
                 reject("the result of " + result.length() + " bytes does not fit into a frame of " + responseBytesMax);
             } else {
-                end(Status.OK, result, slot);
+                end(Status.OK, result, slot, ErrorCode.NONE);
             }
         }
 
@@ -426,7 +428,7 @@ final class ClientQueries {
 
         @Override
         public void reject(String why) {
-            end(Status.QUERY_FAILED, clipped(why));
+            end(Status.QUERY_FAILED, clipped(why), 0, ErrorCode.OTHER);
         }
 
         @Override
@@ -436,7 +438,8 @@ final class ClientQueries {
 
         @Override
         public @Nullable String writeRefusal() {
-            return caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, Action.PROPOSE);
+            Denial refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, Action.PROPOSE);
+            return refusal == null ? null : refusal.text();
         }
 
         /**
@@ -462,13 +465,14 @@ final class ClientQueries {
         }
 
         private void end(Status status, Bytes payload) {
-            end(status, payload, 0);
+            end(status, payload, 0, ErrorCode.NONE);
         }
 
-        private void end(Status status, Bytes payload, long slot) {
+        private void end(Status status, Bytes payload, long slot, ErrorCode code) {
             if (done.compareAndSet(false, true)) {
                 leave();
-                ClientOutcomes.reply(mailbox, connection, new ClientMessage.QueryResult(id, status, payload, slot));
+                ClientOutcomes.reply(
+                        mailbox, connection, new ClientMessage.QueryResult(id, status, payload, slot, code));
             }
         }
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
@@ -22,6 +23,7 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.wire.client.UnknownMessageException;
 import dev.multipaxos.wire.locks.LockCall;
 import dev.multipaxos.wire.locks.LockResponse;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -162,6 +165,8 @@ public final class ClientService {
             } else {
                 throw new WireException("a client sent a message that only members may send", null);
             }
+        } catch (UnknownMessageException e) {
+            outbox.sendToClient(connection, e.response());
         } catch (WireException e) {
             LOG.warn("closing client connection {}: {}", connection, e.getMessage());
             outbox.closeClient(connection);
@@ -170,19 +175,18 @@ public final class ClientService {
 
     private void onAdminRequest(Client client, ClientMessage.AdminRequest request, AdminHandler by) {
         client.operates = true;
+        Consumer<ClientMessage.AdminResponse> reply = response -> ClientOutcomes.reply(mailbox, client.id, response);
         // Members ask each other for their status to find out whether one of them can be stopped.
-        boolean isBetweenMembers =
-                request.task() == ClientMessage.AdminRequest.Task.STATUS && Permission.isMember(client.caller);
+        boolean isBetweenMembers = request.isForStatus() && Permission.isMember(client.caller);
         if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
-            by.handle(client.id, request);
+            by.handle(request, reply);
         } else if (requestBudget.enterReserved(0)) {
             check.authorize(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
                 requestBudget.leave(1, 0);
                 if (refusal == null) {
-                    by.handle(client.id, request);
+                    by.handle(request, reply);
                 } else {
-                    outbox.sendToClient(
-                            client.id, new ClientMessage.AdminResponse(request.id(), Status.REFUSED, refusal));
+                    outbox.sendToClient(client.id, refusal.toResponse(request.id()));
                 }
             });
         } else {
@@ -208,14 +212,16 @@ public final class ClientService {
     }
 
     private void change(
-            Client client, ChangeRequest changeRequest, @Nullable String refusal, boolean leading, int leader) {
+            Client client, ChangeRequest changeRequest, @Nullable Denial refusal, boolean leading, int leader) {
         MembershipHandler by = Objects.requireNonNull(membershipHandler);
         outbox.sendToClient(
                 client.id,
                 !leading
                         ? new ClientMessage.NotLeader(0, leader, members.get())
                         : new ClientMessage.ChangeProgress(
-                                refusal == null ? by.change(changeRequest) : withdraw(by, changeRequest, refusal)));
+                                refusal == null
+                                        ? by.change(changeRequest)
+                                        : withdraw(by, changeRequest, refusal.text())));
     }
 
     /**
@@ -346,7 +352,7 @@ public final class ClientService {
     private final class Permitted implements BatchSplitter.CommandValidator {
         private final Caller caller;
         private boolean checked;
-        private @Nullable String refusal;
+        private @Nullable Denial refusal;
 
         Permitted(Caller caller) {
             this.caller = caller;
@@ -358,7 +364,7 @@ public final class ClientService {
                 checked = true;
                 refusal = Permission.refusal(caller, Action.PROPOSE);
             }
-            return refusal != null ? refusal : ClientService.this.problem(command);
+            return refusal != null ? refusal.text() : ClientService.this.problem(command);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -50,7 +51,7 @@ public final class CommandCheck implements Job {
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */
-        void onDecision(@Nullable String refusal, boolean leading, int leader);
+        void onDecision(@Nullable Denial refusal, boolean leading, int leader);
     }
 
     /** A check that is queued for the validation thread. */
@@ -116,9 +117,9 @@ public final class CommandCheck implements Job {
     }
 
     /** Queues an authorization check. {@code refusal} returns the reason for a denial, or null. */
-    void authorize(Supplier<@Nullable String> refusal, Permitted receiver) {
+    void authorize(Supplier<@Nullable Denial> refusal, Permitted receiver) {
         queue.add(() -> {
-            String why = refusal.get();
+            Denial why = refusal.get();
             return (leading, leader) -> receiver.onDecision(why, leading, leader);
         });
     }

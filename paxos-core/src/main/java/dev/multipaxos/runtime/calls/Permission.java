@@ -4,6 +4,8 @@ import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,19 +18,31 @@ public final class Permission {
     /** The maximum length of an error text, which is sent to the client. */
     private static final int TEXT_CHARS_MAX = 500;
 
+    /** Why a client may not perform an action. */
+    public record Denial(ErrorCode code, String text) {
+        /** {@return the denial by an authorizer that has returned false} */
+        public static Denial of(String problem) {
+            return new Denial(ErrorCode.DENIED, problem + ": denied by the authorizer of this member");
+        }
+
+        public AdminResponse toResponse(long id) {
+            return AdminResponse.refused(id, code, text);
+        }
+    }
+
     private Permission() {}
 
     /** {@return why the client may not perform the action; null if it may} */
-    public static @Nullable String refusal(Caller caller, Action action) {
+    public static @Nullable Denial refusal(Caller caller, Action action) {
         String who = who(caller);
         InterruptFlag.clear(); // the codec may have left the interrupt flag set when it checked the previous command
         try {
             return caller.authorizer().permits(caller.name(), action)
                     ? null
-                    : who + " may not " + named(action) + ": denied by the authorizer of this member";
+                    : Denial.of(who + " may not " + named(action));
         } catch (Throwable thrown) {
             String why = "the authorizer of this member failed for " + who + ": " + ReplacedJar.reason(thrown);
-            return why.length() <= TEXT_CHARS_MAX ? why : why.substring(0, TEXT_CHARS_MAX);
+            return new Denial(ErrorCode.OTHER, why.substring(0, Math.min(why.length(), TEXT_CHARS_MAX)));
         } finally {
             InterruptFlag.clear();
         }
@@ -40,14 +54,13 @@ public final class Permission {
      *
      * @param forGroup a result of {@link #forGroup}
      */
-    public static @Nullable String lookupRefusal(Caller forGroup) {
+    public static @Nullable Denial lookupRefusal(Caller forGroup) {
         for (Action action : List.of(Action.READ, Action.PROPOSE, Action.OPERATE)) {
             if (refusal(forGroup, action) == null) {
                 return null;
             }
         }
-        return who(forGroup)
-                + " may not propose commands, read or operate this group: denied by the authorizer of this member";
+        return Denial.of(who(forGroup) + " may not propose commands, read or operate this group");
     }
 
     private static String who(Caller caller) {

@@ -58,6 +58,7 @@ public final class GroupAssembly {
     private final String configuredName;
     private final LoopParts parts;
     private final EventLoop loop;
+    private final AdminService admin;
     private final SnapshotJob snapshotJob;
     private final FitnessReports fitnessReports;
     private final LockService locks;
@@ -104,22 +105,14 @@ public final class GroupAssembly {
                 calls.clients,
                 leader,
                 members.changes);
-        calls.clients.setHandlers(
-                members.changes,
-                new AdminService(
-                        settings,
-                        new AdminService.Parts(
-                                mailbox,
-                                storage,
-                                apply.applier,
-                                protocol.reader,
-                                protocol.reads,
-                                snapshots,
-                                protocol.transfers),
-                        leader.leadership,
-                        clock,
-                        status,
-                        new KeyRotationRequests(environment::finishKeyRotation)));
+        this.admin = new AdminService(
+                settings,
+                new AdminService.Parts(
+                        storage, apply.applier, protocol.reader, protocol.reads, snapshots, protocol.transfers),
+                leader.leadership,
+                clock,
+                status);
+        calls.clients.setHandlers(members.changes, admin);
 
         snapshotJob = snapshot.job;
         fitnessReports = protocol.fitnessReports;
@@ -254,6 +247,10 @@ public final class GroupAssembly {
 
     public Driver driver() {
         return parts.driver();
+    }
+
+    public AdminService admin() {
+        return admin;
     }
 
     public EventLoop loop() {

@@ -12,6 +12,7 @@ import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
+import dev.multipaxos.wire.client.UnknownMessageException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,8 +20,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +75,11 @@ final class Clients {
         connections.add(connection);
         try {
             if (message instanceof ClientMessage.Routed routed) {
-                onRouted(connection, caller, routed);
+                try {
+                    onRouted(connection, caller, routed);
+                } catch (UnknownMessageException e) {
+                    send(connection, new ClientMessage.Routed(routed.group(), ClientCodec.frame(e.response())));
+                }
             } else if (message instanceof ClientMessage.Locate locate) {
                 onLocate(connection, caller, locate);
             } else if (message instanceof ClientMessage.Named named) {
@@ -88,11 +95,16 @@ final class Clients {
                 throw new WireException("the request names no group; use HostClient to call a host", null);
             }
         } catch (WireException e) {
-            close(connection, e);
+            reject(connection, e);
         }
     }
 
-    void close(long connection, WireException why) {
+    /** Responds to a request of a later version, and closes the connection for any other invalid frame. */
+    void reject(long connection, WireException why) {
+        if (why instanceof UnknownMessageException unknown) {
+            send(connection, unknown.response());
+            return;
+        }
         LOG.warn("host {} closes client connection {}: {}", host.self(), connection, why.getMessage());
         host.transport().closeClient(connection);
     }
@@ -244,17 +256,18 @@ final class Clients {
         Caller forGroup = locate.name().length() > GroupType.NAME_BYTES_MAX
                 ? Caller.ANYBODY
                 : Permission.forGroup(caller, locate.name());
-        authorizer.check(
-                forGroup, "", () -> Objects.requireNonNullElse(Permission.lookupRefusal(forGroup), ""), denial -> {
-                    if (denial.isEmpty()) {
-                        respondToLookup(connection, locate);
-                    } else {
-                        send(
-                                connection,
-                                new ClientMessage.Located(
-                                        locate.id(), 0, List.of(), Presence.ABSENT, 0, false, denial));
-                    }
-                });
+        Supplier<String> refusal = () -> Optional.ofNullable(Permission.lookupRefusal(forGroup))
+                .map(Permission.Denial::text)
+                .orElse("");
+        authorizer.check(forGroup, "", refusal, denial -> {
+            if (denial.isEmpty()) {
+                respondToLookup(connection, locate);
+            } else {
+                send(
+                        connection,
+                        new ClientMessage.Located(locate.id(), 0, List.of(), Presence.ABSENT, 0, false, denial));
+            }
+        });
     }
 
     /**

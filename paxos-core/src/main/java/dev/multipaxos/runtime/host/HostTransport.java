@@ -193,7 +193,7 @@ final class HostTransport implements Transport {
                             Mailbox.Part.CLIENTS, loop -> loop.clients().onMessage(connection, caller, message), bytes);
                 }
             } catch (WireException e) {
-                mailbox.add(Mailbox.Part.CLIENTS, loop -> loop.clients().close(connection, e), bytes);
+                mailbox.add(Mailbox.Part.CLIENTS, loop -> loop.clients().reject(connection, e), bytes);
             }
         }
 

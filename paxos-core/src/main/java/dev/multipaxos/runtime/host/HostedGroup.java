@@ -257,6 +257,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                         part,
                                         config -> new GroupEnvironment(
                                                 loop, host, type, config, room, this::onWritten, storeLifecycle)));
+                        OperatorRequests.registerHandlers(made.node().assembly().admin());
                         part.opened(this);
                         host.mailbox().add(ignored -> run(made, part));
                     }

@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.GroupStart;
+import dev.multipaxos.runtime.group.KeyRotationRequests;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
@@ -29,6 +30,7 @@ import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -81,7 +83,7 @@ public final class NodeRuntime<C, R> {
             throws StorageException {
         this.settings = settings;
         this.time = wiring.time();
-        this.environment = new NodeEnvironment(settings, wiring, this::finishKeyRotation);
+        this.environment = new NodeEnvironment(settings, wiring);
         environment.storeLifecycle().manage(settings.stateMachine());
         try {
             this.group = GroupStart.open(settings, start, environment, wiring, progress);
@@ -90,6 +92,7 @@ public final class NodeRuntime<C, R> {
             throw failure;
         }
         this.assembly = group.assembly();
+        assembly.admin().register(Task.ROTATE_KEYS, new KeyRotationRequests(this::finishKeyRotation));
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
         this.threads = new NodeThreads(
                 settings.node(), settings.stateMachine().getClass().getClassLoader());

@@ -8,6 +8,7 @@ import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +51,7 @@ final class StatusSurvey<T> {
     private CompletableFuture<Optional<T>> request(int member, String address) {
         Response response = new Response(member);
         try {
-            transport.ask(address, hello, ClientCodec.head(new AdminRequest(AdminRequest.Task.STATUS, 0, 0)), response);
+            transport.ask(address, hello, ClientCodec.head(new AdminRequest(Task.STATUS, 0, 0)), response);
         } catch (RuntimeException e) { // the transport was closed meanwhile
             response.failed(e.toString());
         }

@@ -10,7 +10,7 @@ import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
@@ -438,7 +438,7 @@ public final class Handshake {
             int intended = expectedPeer != 0 ? expectedPeer : member.to();
             if (member.storageId() == identity.storageId() && intended != 0 && intended != identity.node()) {
                 return "node " + identity.node() + " reached itself at the address of node " + intended
-                        + TransientRefusal.addressAdvice(identity.node(), intended);
+                        + RefusalTexts.addressAdvice(identity.node(), intended);
             }
             return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", but this node has the same id, with storage "
@@ -447,10 +447,10 @@ public final class Handshake {
             return "node " + member.from() + " is not a member of this cluster; its members are " + members.members();
         } else if (expectedPeer != 0 && member.from() != expectedPeer) {
             return "expected node " + expectedPeer + " at this address, but node " + member.from() + " responded"
-                    + TransientRefusal.addressAdvice(member.from(), expectedPeer);
+                    + RefusalTexts.addressAdvice(member.from(), expectedPeer);
         } else if (member.to() != 0 && member.to() != identity.node()) {
             return "its handshake is addressed to node " + member.to() + ", but this is node " + identity.node()
-                    + TransientRefusal.addressAdvice(identity.node(), member.to());
+                    + RefusalTexts.addressAdvice(identity.node(), member.to());
         }
         return null;
     }

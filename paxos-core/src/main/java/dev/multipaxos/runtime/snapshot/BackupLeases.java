@@ -4,7 +4,6 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +28,7 @@ public final class BackupLeases {
 
     /** Handles a request that renews or ends a lease. */
     public AdminResponse handle(AdminRequest request, long nowNanos) {
-        if (request.task() == Task.END_LEASE) {
+        if (request.fields().getLeaseEnds()) {
             remove(request.lease().id()).forEach(Runnable::run);
         } else {
             renew(request.lease().id(), nowNanos);

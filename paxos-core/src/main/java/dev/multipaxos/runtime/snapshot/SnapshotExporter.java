@@ -7,7 +7,7 @@ import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -105,11 +105,12 @@ final class SnapshotExporter {
     private AdminResponse newest(AdminRequest request, long nowNanos) throws StorageException {
         SnapshotStore.Id unverified = store.onTrial(group);
         SnapshotStore.Id id = unverified != null ? unverified : store.latest(group);
-        if (id == null || id.slot() < request.slot()) {
+        if (id == null || id.slot() < request.fields().getSlot()) {
             return new AdminResponse(
                     request.id(),
                     Status.QUERY_FAILED,
-                    "this node has no snapshot that reaches slot " + request.slot()
+                    "this node has no snapshot that reaches slot "
+                            + request.fields().getSlot()
                             + ": either no command has been executed yet, or `restore` has left a part of the last"
                             + " snapshot unread. Ask another member");
         }
@@ -118,7 +119,11 @@ final class SnapshotExporter {
     }
 
     private AdminResponse part(AdminRequest request, long nowNanos) throws StorageException {
-        SnapshotStore.Id id = new SnapshotStore.Id(group, request.slot(), request.bytes(), request.checksum());
+        SnapshotStore.Id id = new SnapshotStore.Id(
+                group,
+                request.fields().getSlot(),
+                request.fields().getBytes(),
+                request.fields().getChecksum());
         Copy copy = copy(id, nowNanos); // This retains the snapshot even while the request is throttled.
         if (copy == null) {
             return busy(request);
@@ -130,9 +135,11 @@ final class SnapshotExporter {
         if (!throttle.isOpen(nowNanos)) {
             return busy(request);
         }
-        Bytes part = copy.reader.read(request.offset(), Math.max(1, Math.min(request.maxBytes(), partBytesMax)));
+        Bytes part = copy.reader.read(
+                request.fields().getOffset(),
+                Math.max(1, Math.min(request.fields().getMaxBytes(), partBytesMax)));
         throttle.take(part.length());
-        copy.isActive = request.offset() + part.length() < id.bytes();
+        copy.isActive = request.fields().getOffset() + part.length() < id.bytes();
         if (hold != null) {
             hold.isCopying = copy.isActive;
         }

@@ -7,7 +7,7 @@ import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -66,7 +66,7 @@ final class DiscoveryResponder {
     }
 
     Transport.Verdict judge(Bytes bytes) {
-        String refusal = TransientRefusal.notJoined(self.address());
+        String refusal = RefusalTexts.notJoined(self.address());
         try {
             Hello hello = HelloCodec.decode(bytes);
             if (hello instanceof Hello.Client client) {

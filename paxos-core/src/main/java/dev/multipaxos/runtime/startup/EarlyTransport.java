@@ -4,7 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -140,7 +140,7 @@ public final class EarlyTransport implements Transport {
             if (now == null && responder != null) {
                 return responder.judge(hello);
             }
-            return now == null ? Verdict.refused(TransientRefusal.starting(bind)) : now.onHello(dialled, remote, hello);
+            return now == null ? Verdict.refused(RefusalTexts.starting(bind)) : now.onHello(dialled, remote, hello);
         }
 
         @Override

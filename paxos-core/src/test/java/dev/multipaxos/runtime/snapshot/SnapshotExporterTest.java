@@ -6,7 +6,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,7 +27,16 @@ class SnapshotExporterTest {
             new SnapshotExporter(1, store, throttle, 1_000, leases, releases::incrementAndGet, copied::add);
 
     private AdminRequest part(int maxBytes) {
-        return new AdminRequest(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), 0, maxBytes);
+        return part(id, 0, maxBytes);
+    }
+
+    private static AdminRequest part(SnapshotStore.Id of, long offset, int maxBytes) {
+        return new AdminRequest(AdminRequest.builder(Task.SNAPSHOT_PART)
+                .setSlot(of.slot())
+                .setBytes(of.bytes())
+                .setChecksum(of.checksum())
+                .setOffset(offset)
+                .setMaxBytes(maxBytes));
     }
 
     @Test
@@ -46,14 +55,23 @@ class SnapshotExporterTest {
     }
 
     private void copy(Lease lease, long offset, int second) {
-        AdminRequest part =
-                new AdminRequest(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, 100, lease);
+        AdminRequest part = part(id, offset, 100).withLease(lease);
         assertThat(copies.handle(part, second * SECOND).status()).isEqualTo(Status.OK);
         copies.step(second * SECOND);
     }
 
-    private void send(Task task, Lease lease, int second) {
-        leases.handle(new AdminRequest(1, task, 0, 0, 0, 0, 0, 0, lease), second * SECOND);
+    private void renew(Lease lease, int second) {
+        send(lease, false, second);
+    }
+
+    private void end(Lease lease, int second) {
+        send(lease, true, second);
+    }
+
+    private void send(Lease lease, boolean ends, int second) {
+        leases.handle(
+                new AdminRequest(AdminRequest.builder(Task.STATUS).setLeaseEnds(ends)).withLease(lease),
+                second * SECOND);
         copies.step(second * SECOND);
     }
 
@@ -67,7 +85,7 @@ class SnapshotExporterTest {
     void a_lease_keeps_the_snapshot_and_its_log_for_as_long_as_it_is_renewed() {
         copy(WITH_LOG, 0, 0);
         for (int second = 20; second <= 3_600; second += 20) {
-            send(Task.RENEW_LEASE, WITH_LOG, second);
+            renew(WITH_LOG, second);
         }
         assertThat(store.openReaders).isOne();
         assertThat(copies.lowestNeeded(0)).isEqualTo(8);
@@ -84,7 +102,7 @@ class SnapshotExporterTest {
     void the_end_of_a_lease_releases_everything_at_once() {
         copy(WITH_LOG, 0, 0);
 
-        send(Task.END_LEASE, WITH_LOG, 1);
+        end(WITH_LOG, 1);
 
         assertNothingIsKept();
         assertThat(copied).containsExactly(id);
@@ -94,8 +112,8 @@ class SnapshotExporterTest {
     @Test
     void a_lease_releases_what_has_been_copied() {
         copy(WITH_LOG, 4_900, 0);
-        send(Task.RENEW_LEASE, WITH_LOG, 20);
-        send(Task.RENEW_LEASE, WITH_LOG, 40);
+        renew(WITH_LOG, 20);
+        renew(WITH_LOG, 40);
         assertThat(store.openReaders).isZero();
         assertThat(copies.lowestNeeded(0)).isEqualTo(8);
 
@@ -112,12 +130,12 @@ class SnapshotExporterTest {
         Lease other = new Lease(2, false);
         copy(WITH_LOG, 0, 0);
         copy(other, 0, 1);
-        send(Task.END_LEASE, WITH_LOG, 2);
+        end(WITH_LOG, 2);
         assertThat(store.openReaders).isOne();
         assertThat(copies.lowestNeeded(0)).as("the other backup needs no log").isEqualTo(Long.MAX_VALUE);
 
         copy(Lease.NONE, 0, 3);
-        send(Task.END_LEASE, other, 4);
+        end(other, 4);
         assertThat(store.openReaders).isOne();
 
         copies.step(33 * SECOND);
@@ -138,8 +156,7 @@ class SnapshotExporterTest {
                             .status())
                     .isEqualTo(Status.OK);
             if (slot >= 20) {
-                AdminRequest whole =
-                        new AdminRequest(1, Task.SNAPSHOT_PART, 0, slot, next.bytes(), next.checksum(), 0, 100);
+                AdminRequest whole = part(next, 0, 100);
                 assertThat(copies.handle(whole, slot * SECOND).status()).isEqualTo(Status.OK);
             }
         }

@@ -3,7 +3,6 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
@@ -13,6 +12,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -129,7 +129,7 @@ public final class ModelCluster {
         network.listeners.remove(member);
         for (Client client : List.copyOf(clients)) {
             if (client.member == member) {
-                client.socket.deliver(Frame.REFUSED, Bytes.utf8(Connection.SHUTTING_DOWN), Bytes.EMPTY);
+                client.socket.deliver(Frame.REFUSED, Bytes.utf8(RefusalTexts.SHUTTING_DOWN), Bytes.EMPTY);
             }
         }
     }

@@ -7,13 +7,13 @@ import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
-import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.RawSocket;
 import dev.multipaxos.transport.netty.tls.Authority;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
@@ -235,9 +235,9 @@ class RelayTest {
 
             two.transport.close();
 
-            assertRefusal(before.readFrame(), Connection.SHUTTING_DOWN);
+            assertRefusal(before.readFrame(), RefusalTexts.SHUTTING_DOWN);
             assertThat(before.isClosed()).isTrue();
-            assertRefusal(relayTo(2, after), Connection.UNREACHABLE);
+            assertRefusal(relayTo(2, after), RefusalTexts.UNREACHABLE);
         }
     }
 

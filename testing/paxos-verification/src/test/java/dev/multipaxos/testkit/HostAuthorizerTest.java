@@ -23,16 +23,17 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -140,7 +141,10 @@ class HostAuthorizerTest {
                     .hasMessageContaining("may not propose");
 
             rule = (action, group) -> group.equals("open");
-            assertThatThrownBy(() -> secret.read(Consistency.LOCAL, 0L).join()).hasMessageContaining("may not read");
+            assertThatThrownBy(() -> secret.read(Consistency.LOCAL, 0L).join())
+                    .hasMessageContaining("may not read")
+                    .cause()
+                    .matches(ErrorCode.DENIED::isAttachedTo);
             assertThatThrownBy(() -> client.group("absent", Codec.int64(), Codec.int64())
                             .propose(1L)
                             .join())
@@ -159,6 +163,8 @@ class HostAuthorizerTest {
                         located -> assertThat(located.denial()).contains("denied"));
         assertThat(catchThrowable(() -> operator.group("secret").listMembers(List.of(address))))
                 .hasMessageContaining("denied")
+                .matches(ErrorCode.DENIED::isAttachedTo)
+                .matches(ErrorCode.NO_RESPONSE::isAttachedTo)
                 .hasMessage(catchThrowable(() -> operator.group("absent").listMembers(List.of(address)))
                         .getMessage());
         assertThat(catchThrowable(() -> operator.group("secret").status(address).join()))
@@ -182,7 +188,8 @@ class HostAuthorizerTest {
     void the_status_and_the_catalog_do_not_reveal_a_forbidden_group() throws WireException {
         host.group(COUNTER, "secret").propose(-1L).handle((sum, failure) -> 0).join();
         Cluster.await(() -> !host.status().affected().isEmpty());
-        AdminRequest log = new AdminRequest(1, Task.LOG, 0, 1, 0, 0, 0, 1 << 20);
+        AdminRequest log =
+                new AdminRequest(AdminRequest.builder(Task.LOG).setSlot(1).setMaxBytes(1 << 20));
 
         assertThat(StatusText.write(operator.hostStatus(address).join())).doesNotContain("secret", "decremented");
         assertThat(((AdminResponse) ask(log)).status()).isEqualTo(Status.REFUSED);

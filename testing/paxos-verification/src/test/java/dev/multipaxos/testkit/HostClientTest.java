@@ -32,6 +32,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -338,7 +339,7 @@ class HostClientTest {
             host.create(COUNTER, "alice").join();
             int alice = idOfAlice(transport);
             ClientMessage submit = new ClientMessage.Submit(7, Bytes.EMPTY);
-            ClientMessage operate = new ClientMessage.AdminRequest(ClientMessage.Task.STATUS, 0, 0);
+            ClientMessage operate = new ClientMessage.AdminRequest(Task.STATUS, 0, 0);
 
             assertThat(failure(ask(transport, submit))).contains("closed the connection");
             assertThat(failure(ask(transport, routed(alice, operate)))).contains("closed the connection");

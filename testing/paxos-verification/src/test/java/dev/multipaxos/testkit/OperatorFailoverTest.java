@@ -23,7 +23,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.Proxy;
@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -117,8 +118,12 @@ class OperatorFailoverTest {
      * {@return that member's address}
      */
     private AtomicReference<String> breakFirst(Task task, AdminResponse response) {
+        return breakFirst(request -> request.task() == task, response);
+    }
+
+    private AtomicReference<String> breakFirst(Predicate<AdminRequest> kind, AdminResponse response) {
         AtomicReference<String> broken = new AtomicReference<>("");
-        fault = (address, request) -> request.task() == task
+        fault = (address, request) -> kind.test(request)
                         && broken.updateAndGet(known -> known.isEmpty() ? address : known)
                                 .equals(address)
                 ? response
@@ -152,7 +157,7 @@ class OperatorFailoverTest {
     @Test
     void a_query_confirms_that_a_backup_is_fresh_if_the_members_do_not_support_read_index_requests()
             throws IOException {
-        fault = (address, request) -> request.task() == Task.READ_INDEX ? new AdminRequest(Task.STATUS, 0, 0) : request;
+        fault = (address, request) -> request.fields().getReadIndex() ? new AdminRequest(Task.STATUS, 0, 0) : request;
         for (int i = 0; i < 3; i++) {
             write();
             BackupResult result = operator.backUp(seed, root.resolve("backup-" + i), FRESH);
@@ -163,10 +168,14 @@ class OperatorFailoverTest {
 
     @Test
     void a_backup_or_transfer_moves_to_another_member_when_one_fails() throws IOException {
-        for (Task task : List.of(Task.READ_INDEX, Task.SNAPSHOT, Task.SNAPSHOT_PART)) {
+        List<Predicate<AdminRequest>> kinds = List.of(
+                request -> request.fields().getReadIndex(),
+                request -> request.task() == Task.SNAPSHOT,
+                request -> request.task() == Task.SNAPSHOT_PART);
+        for (Predicate<AdminRequest> kind : kinds) {
             AtomicReference<String> broken =
-                    breakFirst(task, new AdminResponse(1, Status.QUERY_FAILED, "the disk failed"));
-            Path file = root.resolve(task.name());
+                    breakFirst(kind, new AdminResponse(1, Status.QUERY_FAILED, "the disk failed"));
+            Path file = root.resolve("backup-" + kinds.indexOf(kind));
             assertThat(operator.backUp(seed, file, FRESH).member()).isNotEqualTo(broken.get());
             assertThat(BackupReport.verify(file, null).problems()).isEmpty();
         }

@@ -30,12 +30,12 @@ public final class PositionReport {
     public static AdminResponse page(
             HostRequest request, Catalog catalog, IntFunction<@Nullable Replica> replicas, int frameBytes) {
         List<GroupPosition> page = new ArrayList<>();
-        if (request.number() == 0) {
+        if (request.fields().getNumber() == 0) {
             add(page, BootstrapConfig.CATALOG, replicas);
         }
         int last = 0;
         for (GroupEntry entry : catalog.groups()) {
-            if (entry.id() > request.number()) {
+            if (entry.id() > request.fields().getNumber()) {
                 add(page, entry.id(), replicas);
                 if (page.size() >= frameBytes / 2 / POSITION_BYTES) {
                     last = entry.id();

@@ -43,12 +43,6 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {
 
-    /** The reason with which a member closes its clients' connections in an orderly stop. */
-    public static final String SHUTTING_DOWN = "the member is shutting down";
-
-    /** The start of the reason with which a member refuses to relay a connection to a member that it cannot reach. */
-    public static final String UNREACHABLE = "the requested member does not respond: ";
-
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     /** The number of ping intervals without inbound data after which the connection is closed. */
     private static final int SILENT_INTERVALS_MAX = 3;

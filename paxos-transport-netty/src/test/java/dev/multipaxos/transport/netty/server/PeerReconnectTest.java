@@ -22,7 +22,7 @@ import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
-import dev.multipaxos.wire.TransientRefusal;
+import dev.multipaxos.wire.RefusalTexts;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
@@ -177,7 +177,7 @@ class PeerReconnectTest implements Transport.Receiver {
         log.start();
         logger.addAppender(log);
         try {
-            String reason = TransientRefusal.notJoined("starting.test:7001");
+            String reason = RefusalTexts.notJoined("starting.test:7001");
             LongSupplier warnings = () -> List.copyOf(log.list).stream()
                     .filter(line -> line.getLevel() == Level.WARN)
                     .filter(line -> line.getFormattedMessage().contains(reason))

@@ -5,13 +5,14 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import io.netty.channel.Channel;
@@ -59,7 +60,7 @@ class ConnectionRaceTest implements ConnectionUser {
             if (choice == Choice.RELAYS) {
                 socket.deliver(Frame.HELLO, HelloCodec.encode(hello()), Bytes.EMPTY);
             } else if (choice == Choice.REPORTS_THE_MEMBER_DOWN) {
-                socket.deliver(Frame.REFUSED, Bytes.utf8(Connection.UNREACHABLE + "member 1"), Bytes.EMPTY);
+                socket.deliver(Frame.REFUSED, Bytes.utf8(RefusalTexts.UNREACHABLE + "member 1"), Bytes.EMPTY);
             }
         });
         Duration wait = ofSeconds(2);
@@ -140,7 +141,7 @@ class ConnectionRaceTest implements ConnectionUser {
     }
 
     @Override
-    public void onUnreachable(HostPort address, String why) {
+    public void onUnreachable(HostPort address, ErrorCode code, String why) {
         outcomes.add("unreachable");
     }
 
@@ -155,7 +156,7 @@ class ConnectionRaceTest implements ConnectionUser {
     }
 
     @Override
-    public void onProblem(HostPort address, String what, @Nullable Channel channel) {}
+    public void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel) {}
 
     @Override
     public void onRecovered(HostPort address) {}
