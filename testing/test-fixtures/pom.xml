@@ -12,7 +12,7 @@
 
   <artifactId>paxos-test-fixtures</artifactId>
   <name>Multipaxos :: Test fixtures</name>
-  <description>A state machine and a cluster that the tests of several modules share; not published</description>
+  <description>A state machine, a cluster and other fixtures that the tests of several modules share; not published</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -30,6 +30,12 @@
     <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only Warnings needs Logback. The compatibility tests use another logging backend. -->
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -10,10 +10,10 @@ import dev.multipaxos.core.Message.Entry;
 import dev.multipaxos.core.Message.Heartbeat;
 import dev.multipaxos.core.Message.PreVoteReply;
 import dev.multipaxos.core.Message.Promise;
+import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.loop.Driver;
 import java.lang.ref.WeakReference;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,16 +101,6 @@ class ReachabilityTest {
         return new WeakReference<>(value.commands().array());
     }
 
-    private static void awaitCollected(WeakReference<?> watched) {
-        while (!watched.refersTo(null)) {
-            System.gc();
-            LockSupport.parkNanos(1_000_000);
-            if (Thread.interrupted()) {
-                throw new AssertionError("the value is still reachable");
-            }
-        }
-    }
-
     private static WeakReference<byte[]> accept(Node node, Ballot ballot, long slot, int bytes) {
         Value.Batch value = value(bytes);
         node.receive(ballot.node(), new Accept(ballot, slot, value, 0));
@@ -124,7 +114,7 @@ class ReachabilityTest {
         assertThat(follower.driver.replica().logBytes()).isEqualTo(100);
         accept(follower, SECOND, 1, 30);
         assertThat(follower.driver.replica().logBytes()).isEqualTo(30);
-        awaitCollected(replaced);
+        Garbage.await(replaced);
         assertThat(follower.driver.replica().value(1)).isNotNull();
     }
 
@@ -132,8 +122,8 @@ class ReachabilityTest {
     void a_value_with_a_stale_ballot_or_a_slot_too_far_ahead_is_released() {
         Node follower = new Node(1, 2, 3);
         accept(follower, SECOND, 1, 10);
-        awaitCollected(accept(follower, FIRST, 2, 100));
-        awaitCollected(accept(follower, SECOND, 1_000_000, 100));
+        Garbage.await(accept(follower, FIRST, 2, 100));
+        Garbage.await(accept(follower, SECOND, 1_000_000, 100));
         assertThat(follower.driver.replica().logBytes()).isEqualTo(10);
     }
 
@@ -143,7 +133,7 @@ class ReachabilityTest {
         WeakReference<byte[]> replaced = accept(follower, FIRST, 1, 100);
         follower.receive(1, new CatchUpReply(1, List.of(value(30)), 1));
         assertThat(follower.driver.replica().logBytes()).isEqualTo(30);
-        awaitCollected(replaced);
+        Garbage.await(replaced);
     }
 
     @Test
@@ -155,7 +145,7 @@ class ReachabilityTest {
         follower.receive(1, new Heartbeat(FIRST, 1, 1, 0));
         assertThat(follower.driver.replica().clearedUpTo()).isEqualTo(1);
         assertThat(follower.driver.replica().logBytes()).isZero();
-        awaitCollected(cleared);
+        Garbage.await(cleared);
     }
 
     @Test
@@ -165,7 +155,7 @@ class ReachabilityTest {
         follower.driver.handle(new Input.Installed(5));
         follower.turn();
         assertThat(follower.driver.replica().logBytes()).isZero();
-        awaitCollected(below);
+        Garbage.await(below);
     }
 
     /**
@@ -208,7 +198,7 @@ class ReachabilityTest {
             leader.receive(1, new Message.HeartbeatAck(ballot, 1, 0));
         }
         assertThat(leader.driver.replica().isLeader()).isTrue();
-        merged.forEach(ReachabilityTest::awaitCollected);
+        merged.forEach(Garbage::await);
     }
 
     @Test
@@ -218,7 +208,7 @@ class ReachabilityTest {
         List<WeakReference<byte[]>> merged = lead(leader);
         accept(leader, new Ballot(9, 3), 1, 30);
         assertThat(leader.driver.replica().isLeader()).isFalse();
-        merged.forEach(ReachabilityTest::awaitCollected);
+        merged.forEach(Garbage::await);
     }
 
     @Test
@@ -231,6 +221,6 @@ class ReachabilityTest {
         follower.hangs = false;
         follower.turn();
         assertThat(follower.driver.held()).isEqualTo(Driver.Held.NOTHING);
-        awaitCollected(inPromise);
+        Garbage.await(inPromise);
     }
 }

@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -28,7 +27,7 @@ class CommandImageIT {
 
     @Test
     void the_command_queries_a_member_without_privileges_with_the_certificate_of_the_pod(@TempDir Path root)
-            throws IOException, InterruptedException {
+            throws IOException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         ContainerImage image = new ContainerImage(root, "paxos-tools");
         Tls tls = Tls.pem(root.resolve("tls/tls.crt"), root.resolve("tls/tls.key"), root.resolve("tls/ca.crt"))
@@ -40,12 +39,11 @@ class CommandImageIT {
             cluster.customizer = (id, builder) -> builder.transport(NettyTransport.tls(tls, patient));
             cluster.startAll().awaitLeader();
 
-            Process paxos = image.process(List.of("paxos", "status", "--at", cluster.address(1), "--timeout", "60"))
-                    .start();
-            String output = new String(paxos.getInputStream().readAllBytes(), UTF_8);
+            String output = image.launcher(List.of("paxos", "status", "--at", cluster.address(1), "--timeout", "60"))
+                    .run()
+                    .assertCode(0);
 
             assertThat(output).contains(": healthy, tolerates no more failures");
-            assertThat(paxos.waitFor()).isZero();
         }
     }
 }

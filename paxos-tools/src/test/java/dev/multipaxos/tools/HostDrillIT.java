@@ -4,7 +4,9 @@ import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.Operator;
@@ -21,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HostDrillIT {
     private static final int GROUPS = 1_000;
     private static final int WRITERS = 64;
+    private static final List<String> JVM_OPTIONS = List.of("-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
     private static final Duration LONG = Duration.ofMinutes(3);
 
     private final Path directory;
@@ -70,11 +72,11 @@ class HostDrillIT {
         String keys = directory.resolve("keys").toString();
         Files.writeString(Path.of(keys), "k1 " + "A".repeat(43) + "=\n");
         start(old, GROUPS);
-        JavaProcess follower = JavaProcess.ofClass(
-                directory.resolve("continuous.log"),
-                JavaProcess.SHORT_RUN,
-                Paxos.class,
-                List.of("backup", "--at", at, "--to", continuous.toString(), "--follow"));
+        ChildProcess follower = HostProcesses.launch(
+                Launcher.java(Paxos.class)
+                        .options(JVM_OPTIONS)
+                        .arguments("backup", "--at", at, "--to", continuous.toString(), "--follow"),
+                directory.resolve("continuous.log"));
         kills.add(follower::close);
 
         long[] beforeBackup;
@@ -99,7 +101,7 @@ class HostDrillIT {
             time = Instant.now().plusMillis(50);
             Cluster.await(() -> Instant.now().isAfter(time.plusMillis(500)));
             afterTime = copy(submitted);
-            awaitComplete(continuous, time, follower.process());
+            awaitComplete(continuous, time, follower);
 
             onSurvivor = copy(acknowledged);
             awaitOnSurvivor(old.address(3));
@@ -125,11 +127,10 @@ class HostDrillIT {
         restoreAndCompare(hosts("recovered", 3), onSurvivor, copy(submitted), "recover", survivor);
     }
 
-    private static void awaitComplete(Path backup, Instant time, Process follower) throws InterruptedException {
+    private static void awaitComplete(Path backup, Instant time, ChildProcess follower) throws InterruptedException {
         while (paxos("restore", backup.toString(), "--time", time.toString()).code() != 0) {
-            assertThat(follower.waitFor(500, TimeUnit.MILLISECONDS))
-                    .as("the continuous backup has exited")
-                    .isFalse();
+            Thread.sleep(500); // Polls seldom, so that the attempts do not load the machine.
+            follower.assertAlive();
         }
     }
 
@@ -224,7 +225,7 @@ class HostDrillIT {
         for (int id : hosts.ids()) {
             hosts.start(
                     id,
-                    JavaProcess.SHORT_RUN,
+                    JVM_OPTIONS,
                     DrillHost.class,
                     hosts.members(),
                     Integer.toString(id == hosts.ids().get(0) ? groups : 0),

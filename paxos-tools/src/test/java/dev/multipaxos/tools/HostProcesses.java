@@ -1,9 +1,10 @@
 package dev.multipaxos.tools;
 
 import static java.util.Objects.requireNonNull;
-import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
@@ -23,7 +24,7 @@ final class HostProcesses implements AutoCloseable {
     private final Path directory;
     private final String name;
     private final Map<Integer, String> addresses = new TreeMap<>();
-    private final Map<Integer, JavaProcess> running = new TreeMap<>();
+    private final Map<Integer, ChildProcess> running = new TreeMap<>();
 
     /** Chooses the addresses, and starts no process. The names of the cluster's files begin with {@code name}. */
     HostProcesses(Path directory, String name, int... ids) {
@@ -33,6 +34,14 @@ final class HostProcesses implements AutoCloseable {
         for (int i = 0; i < ids.length; i++) {
             addresses.put(ids[i], free.get(i));
         }
+    }
+
+    /** Starts a JVM of a drill, which keeps its temporary files beside its log. */
+    static ChildProcess launch(Launcher jvm, Path log) {
+        return jvm.options(Launcher.NO_VERIFICATION)
+                .options("-Dlogback.configurationFile=drill-logback.xml", "-Djava.io.tmpdir=" + log.getParent())
+                .log(log)
+                .start();
     }
 
     /** Tells the drill that the host has started, and returns when the drill has ended. A host's process calls it. */
@@ -89,22 +98,21 @@ final class HostProcesses implements AutoCloseable {
         Files.deleteIfExists(readyFile(home(id)));
         List<String> arguments = new ArrayList<>(List.of(Integer.toString(id), home(id).toString()));
         arguments.addAll(List.of(more));
-        running.put(id, JavaProcess.ofClass(Path.of(home(id) + ".log"), jvmOptions, program, arguments));
+        running.put(
+                id,
+                launch(Launcher.java(program).options(jvmOptions).arguments(arguments), Path.of(home(id) + ".log")));
     }
 
     /** Waits until each running host has called {@link #serve}. */
     void awaitStarted() {
         Cluster.await(START_TIMEOUT, () -> {
-            running.values()
-                    .forEach(host -> assertThat(host.process().isAlive())
-                            .withFailMessage(host::output)
-                            .isTrue());
+            running.values().forEach(ChildProcess::assertAlive);
             return running.keySet().stream().allMatch(id -> Files.exists(readyFile(home(id))));
         });
     }
 
     void kill(int id) {
-        requireNonNull(running.remove(id)).close();
+        requireNonNull(running.remove(id)).kill();
     }
 
     /** Deletes the data directory and the stores of a host that is not running. */

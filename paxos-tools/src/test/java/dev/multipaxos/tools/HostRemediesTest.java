@@ -9,6 +9,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.FollowListener;
 import dev.multipaxos.operator.FollowStatus;
@@ -99,7 +100,7 @@ class HostRemediesTest {
         Directories.delete(cluster.store(3));
         try (Warnings warnings = new Warnings()) {
             cluster.start(3);
-            assertThat(warnings.await("has lost the data of the store in " + cluster.store(3)))
+            assertThat(warnings.awaitWithException("has lost the data of the store in " + cluster.store(3)))
                     .doesNotContain("GroupType.stored");
         }
         Cluster.await(LONG, () -> cluster.host(3).status().opening() == 0);
@@ -323,7 +324,8 @@ class HostRemediesTest {
 
         try (Warnings warnings = new Warnings()) {
             cluster.start(4, host -> host.version(1).limits(larger));
-            assertThat(warnings.await("node 4 runs version 1")).contains("start it with version 2 or a later one");
+            assertThat(warnings.awaitWithException("node 4 runs version 1"))
+                    .contains("start it with version 2 or a later one");
         }
         cluster.stop(4);
         cluster.start(4, upgraded);

@@ -17,6 +17,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.ranges.RangeServer;
@@ -164,23 +165,18 @@ class RecoverStoresTest {
     /** File locks belong to a process, so the command runs in another one. */
     @Test
     @Tag("slow")
-    void the_store_of_a_running_member_is_refused() throws IOException, InterruptedException {
+    void the_store_of_a_running_member_is_refused() throws IOException {
         long count = runNode(storage(1));
         Path copied = copy(data(1), directory.resolve("copied"));
 
         try (var node = node(1, storage(1)).member(1, members(1)).start()) {
-            List<String> command = new ArrayList<>(List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-XX:TieredStopAtLevel=1",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    Paxos.class.getName()));
-            command.addAll(List.of("recover", copied.toString(), "--to", data(2).toString()));
-            Process tool = new ProcessBuilder(command).redirectErrorStream(true).start();
+            String output = Launcher.java(Paxos.class)
+                    .options("-XX:TieredStopAtLevel=1")
+                    .arguments("recover", copied.toString(), "--to", data(2).toString())
+                    .run()
+                    .assertCode(CommandFailed.FAILED);
 
-            assertThat(Bytes.wrap(tool.getInputStream().readAllBytes()).toUtf8())
-                    .contains("is in use: stop the member");
-            assertThat(tool.waitFor()).isEqualTo(CommandFailed.FAILED);
+            assertThat(output).contains("is in use: stop the member");
             assertThat(node.propose("").join()).isEqualTo(count + 1);
         }
     }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Retention;
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
@@ -222,9 +224,12 @@ final class StoreDrill {
     /** Runs the packaged command, and asserts that it succeeds. */
     private void paxos(String... arguments) throws IOException {
         Path log = Files.createTempFile(directory, "paxos-" + arguments[0] + "-", ".log");
-        try (JavaProcess paxos = JavaProcess.ofJar(log, size.jvmOptions(), PAXOS, List.of(arguments))) {
-            await(() -> !paxos.process().isAlive());
-            assertThat(paxos.process().exitValue())
+        Launcher command = Launcher.jar(PAXOS)
+                .options(size.jvmOptions())
+                .arguments(arguments)
+                .timeout(size.patience());
+        try (ChildProcess paxos = HostProcesses.launch(command, log)) {
+            assertThat(paxos.awaitExit())
                     .as("paxos %s: %s", arguments[0], paxos.output())
                     .isZero();
         }

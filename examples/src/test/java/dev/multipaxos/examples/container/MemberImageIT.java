@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.ContainerImage;
 import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,18 +28,18 @@ import org.junit.jupiter.api.io.TempDir;
 class MemberImageIT {
 
     @Test
-    void the_member_serves_without_privileges_on_a_read_only_root(@TempDir Path root, @TempDir Path logs)
-            throws IOException, InterruptedException {
+    void the_member_serves_without_privileges_on_a_read_only_root(@TempDir Path root) throws IOException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         ContainerImage image = new ContainerImage(root, "examples");
         List<String> addresses = Ports.freeAddresses(2);
         String own = addresses.get(0);
         String http = addresses.get(1);
-        Path log = logs.resolve("log");
-        ProcessBuilder builder = image.process(image.entryPoint()).redirectOutput(log.toFile());
-        builder.environment().putAll(Map.of("ADDRESSES", own, "OWN_ADDRESS", own, "LISTEN", own, "HTTP", http));
-        builder.environment().put("SEGMENT_BYTES", Integer.toString(1 << 20));
-        Process member = builder.start();
+        ChildProcess member = image.launcher(image.entryPoint())
+                .environment(variables -> {
+                    variables.putAll(Map.of("ADDRESSES", own, "OWN_ADDRESS", own, "LISTEN", own, "HTTP", http));
+                    variables.put("SEGMENT_BYTES", Integer.toString(1 << 20));
+                })
+                .start();
         try {
             await().atMost(Pod.TIMEOUT)
                     .failFast("the member has exited", () -> !member.isAlive())
@@ -47,12 +47,10 @@ class MemberImageIT {
                     .until(() -> !get(http, "/ready").isEmpty());
 
             assertThat(get(http, "/add")).isEqualTo("1\n");
-            assertThat(Files.readString(log))
-                    .as("the native library was loaded")
-                    .contains("with native epoll");
+            assertThat(member.output()).as("the native library was loaded").contains("with native epoll");
         } finally {
-            member.destroyForcibly().waitFor();
-            System.out.print(Files.readString(log));
+            member.kill();
+            System.out.print(member.output());
         }
     }
 

@@ -3,6 +3,8 @@ package dev.multipaxos.examples.container;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.ChildProcess;
+import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -16,13 +18,11 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link CounterMember} process with a stable address and a volume. It runs from the packaged jar, because class-data
- * sharing does not support directories on the class path. Only the test's thread uses a pod, except that a shutdown
- * hook may kill the pod.
+ * sharing does not support directories on the class path. Only the test's thread uses a pod.
  */
 final class Pod {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -39,8 +39,7 @@ final class Pod {
     private final String address;
     private final String httpAddress;
     private final String sharingOption;
-    private volatile @Nullable Process process; // null while the pod is meant to be down
-    private int logOffset;
+    private volatile @Nullable ChildProcess process; // null while the pod is meant to be down
 
     /** Configures a pod whose directory already contains the TLS files. */
     Pod(Path directory, String address, String httpAddress, String sharingOption) {
@@ -61,23 +60,19 @@ final class Pod {
     void start(List<String> addresses) throws IOException {
         report("starts");
         Files.createDirectories(volume());
-        logOffset = fullLog().length();
-        ProcessBuilder builder = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        "-XX:+UseSerialGC",
-                        "-XX:+UnlockDiagnosticVMOptions",
-                        "-XX:-BytecodeVerificationRemote",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:-UsePerfData",
-                        sharingOption,
-                        "-cp",
-                        JAR.toString(),
-                        CounterMember.class.getName())
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
-        Map<String, String> variables = builder.environment();
+        process = Launcher.java(CounterMember.class)
+                .options(Launcher.SHORT_RUN)
+                .options(Launcher.NO_VERIFICATION)
+                .options("-Xmx128m", "-XX:-UsePerfData", sharingOption)
+                .classPath(JAR.toString())
+                .directory(directory)
+                .environment(variables -> configure(variables, addresses))
+                .log(directory.resolve("log"))
+                .timeout(TIMEOUT)
+                .start();
+    }
+
+    private void configure(Map<String, String> variables, List<String> addresses) {
         variables.put("CLUSTER", "counter");
         variables.put("ADDRESSES", String.join(",", addresses));
         variables.put("OWN_ADDRESS", address);
@@ -88,25 +83,21 @@ final class Pod {
         variables.put("TLS_DIRECTORY", directory.toString());
         variables.put("TLS_MEMBERS", MEMBER_NAMES);
         variables.put("TLS_CLIENTS", CLIENT_NAME);
-        process = builder.start();
     }
 
     void kill() {
         if (process != null) {
             report("gets SIGKILL");
-            process.destroyForcibly().onExit().join();
+            process.kill();
             process = null;
         }
     }
 
-    void terminate() throws InterruptedException {
+    void terminate() {
         report("gets SIGTERM");
-        Process running = Objects.requireNonNull(process);
-        running.destroy();
-        assertThat(running.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                .as("%s exits", this)
-                .isTrue();
-        assertThat(running.exitValue()).as("the exit code of %s", this).isEqualTo(TERMINATED);
+        assertThat(Objects.requireNonNull(process).terminate())
+                .as("the exit code of %s", this)
+                .isEqualTo(TERMINATED);
         process = null;
     }
 
@@ -116,9 +107,9 @@ final class Pod {
         Files.move(volume(), Files.createTempDirectory(directory, "lost").resolve("data"));
     }
 
-    void assertNotCrashed() throws IOException {
-        if (process != null && !process.isAlive()) {
-            throw new AssertionError(this + " exited with code " + process.exitValue() + ":\n" + log());
+    void assertNotCrashed() {
+        if (process != null) {
+            process.assertAlive();
         }
     }
 
@@ -137,18 +128,9 @@ final class Pod {
         }
     }
 
-    /** {@return the output since the latest start} */
-    String log() throws IOException {
-        return fullLog().substring(logOffset);
-    }
-
-    private String fullLog() throws IOException {
-        // Unlike Files.readString, this tolerates a character that is only partly written.
-        return Files.exists(logFile()) ? new String(Files.readAllBytes(logFile()), UTF_8) : "";
-    }
-
-    private Path logFile() {
-        return directory.resolve("log");
+    /** {@return the output of the running pod since its start} */
+    String log() {
+        return Objects.requireNonNull(process).output();
     }
 
     private void report(String event) {

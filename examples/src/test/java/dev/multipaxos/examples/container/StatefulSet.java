@@ -25,11 +25,10 @@ final class StatefulSet implements AutoCloseable {
     private final String sharingOption;
     private final CertificateAuthority authority;
     private final List<Pod> pods = new CopyOnWriteArrayList<>();
-    private final Thread shutdownHook = new Thread(() -> pods.forEach(Pod::kill));
     private final PaxosClient<Long, Long> client;
 
     /** Creates the pods without starting them. {@code sharingOption} is their JVM option for class-data sharing. */
-    StatefulSet(Path directory, int replicas, String sharingOption) throws IOException, InterruptedException {
+    StatefulSet(Path directory, int replicas, String sharingOption) throws IOException {
         this.directory = directory;
         this.sharingOption = sharingOption;
         authority = new CertificateAuthority(directory);
@@ -39,11 +38,10 @@ final class StatefulSet implements AutoCloseable {
                 .tls(authority.issue("client", Pod.CLIENT_NAME).withMembers(Pod.MEMBER_NAMES))
                 .deadline(Pod.TIMEOUT)
                 .start();
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     /** Adds pods without starting them, and returns them. Existing pods get the new addresses at their next start. */
-    List<Pod> addPods(int count) throws IOException, InterruptedException {
+    List<Pod> addPods(int count) throws IOException {
         List<String> free = Ports.freeAddresses(2 * count);
         for (int i = 0; i < count; i++) {
             String name = "counter-" + pods.size();
@@ -108,6 +106,5 @@ final class StatefulSet implements AutoCloseable {
     public void close() {
         pods.forEach(Pod::kill);
         client.close();
-        Runtime.getRuntime().removeShutdownHook(shutdownHook);
     }
 }

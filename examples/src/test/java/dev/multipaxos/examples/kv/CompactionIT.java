@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.multipaxos.examples.kv.demo.Ledger;
 import dev.multipaxos.examples.kv.demo.Load;
 import dev.multipaxos.examples.kv.demo.ServerProcess;
+import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ class CompactionIT {
         }
     }
 
-    private SortedMap<Integer, Long> heaps() throws IOException {
+    private SortedMap<Integer, Long> heaps() {
         SortedMap<Integer, Long> heaps = new TreeMap<>();
         for (int id : cluster.addresses().keySet()) {
             heaps.put(id, heapBytes(cluster.server(id)));
@@ -109,12 +109,10 @@ class CompactionIT {
     }
 
     /** {@return the size of the reachable objects after a full garbage collection} */
-    private static long heapBytes(ServerProcess server) throws IOException {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        Process histogram = new ProcessBuilder(List.of(jcmd, Long.toString(server.pid()), "GC.class_histogram"))
-                .redirectErrorStream(true)
-                .start();
-        String said = new String(histogram.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    private static long heapBytes(ServerProcess server) {
+        String said = Launcher.of(Launcher.jdkTool("jcmd"), Long.toString(server.pid()), "GC.class_histogram")
+                .run()
+                .output();
         String total = said.lines()
                 .filter(line -> line.startsWith("Total"))
                 .findFirst()

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.examples.kv.demo.ServerProcess;
+import dev.multipaxos.fixtures.ChildProcess;
+import dev.multipaxos.fixtures.Launcher;
+import dev.multipaxos.fixtures.SystemTools;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Assumptions;
 
 /** Uses strace(1) to make one of a server's system calls fail, or to kill the server at a system call. */
 final class Strace {
@@ -22,23 +22,7 @@ final class Strace {
 
     /** Skips the test where strace is missing or not allowed to trace. */
     static void assumeWorks() {
-        String problem = problem();
-        Assumptions.assumeTrue(problem.isEmpty(), "strace cannot be used here: " + problem);
-    }
-
-    private static String problem() {
-        try {
-            Process probe = new ProcessBuilder("strace", "-f", "-qq", "-e", "trace=fsync", "true")
-                    .redirectErrorStream(true)
-                    .start();
-            String said = new String(probe.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return probe.waitFor() == 0 ? "" : said.strip();
-        } catch (IOException e) {
-            return e.toString();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        SystemTools.assumeSucceeds("strace", "-f", "-qq", "-e", "trace=fsync", "true");
     }
 
     /**
@@ -74,23 +58,13 @@ final class Strace {
         command.addAll(List.of("-e", "trace=" + calls, "-e", "signal=none"));
         command.addAll(List.of("-e", "inject=" + calls + ":error=" + error + ":when=1"));
         command.addAll(List.of("-p", Long.toString(server.pid())));
-        try {
-            Process tracer = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.resolveSibling(output.getFileName() + ".said")
-                            .toFile())
-                    .start();
-            // strace exits when the server exits
-            tracer.onExit().orTimeout(KvCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            await("an injected " + error).atMost(KvCluster.TIMEOUT).until(() -> {
-                assertThat(server.isAlive() && !tracer.isAlive())
-                        .as("strace exited early; see %s", output)
-                        .isFalse();
-                return Files.exists(output) && Files.readString(output).contains("(INJECTED)");
-            });
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        ChildProcess tracer = Launcher.of(command).start(); // strace exits when the server exits
+        await("an injected " + error).atMost(KvCluster.TIMEOUT).until(() -> {
+            assertThat(server.isAlive() && !tracer.isAlive())
+                    .as("strace exited early: %s", tracer.output())
+                    .isFalse();
+            return Files.exists(output) && Files.readString(output).contains("(INJECTED)");
+        });
     }
 
     /**

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,7 +41,7 @@ final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path profile;
-    private final Process process;
+    private final ChildProcess process;
     private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
     private final WebSocket socket;
     private int lastRequestId;
@@ -79,24 +81,18 @@ final class Browser implements AutoCloseable {
             command.add("--no-sandbox"); // Chromium's sandbox does not start as root.
         }
         command.add("about:blank");
-        process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(profile.resolve("browser.log").toFile())
-                .start();
+        process = Launcher.of(command).timeout(TIMEOUT).start();
         try {
-            socket = connect(program);
-        } catch (IOException | RuntimeException | AssertionError e) {
+            socket = connect();
+        } catch (RuntimeException | AssertionError e) {
             stop();
             throw e;
         }
     }
 
-    private WebSocket connect(Path program) throws IOException {
+    private WebSocket connect() {
         Path portFile = profile.resolve("DevToolsActivePort");
-        Cluster.await(TIMEOUT, () -> !process.isAlive() || lines(portFile).size() == 2);
-        if (!process.isAlive()) {
-            throw new IOException(program + " exited: " + Files.readString(profile.resolve("browser.log")));
-        }
+        process.await("the port of DevTools", () -> lines(portFile).size() == 2);
         return HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .buildAsync(
@@ -251,11 +247,11 @@ final class Browser implements AutoCloseable {
     }
 
     private void stop() {
-        process.destroy();
-        process.onExit()
-                .completeOnTimeout(process, TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .join();
-        process.destroyForcibly();
+        try {
+            process.terminate();
+        } catch (AssertionError slowToExit) {
+            // The browser has been killed instead, which is as good for the test.
+        }
         Cluster.await(TIMEOUT, this::deleteProfile); // Child processes may still be writing to the profile.
     }
 

@@ -1,9 +1,9 @@
 package dev.multipaxos.micrometer;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,18 +46,11 @@ class FlightRecorderTest {
     }
 
     @Test
-    void a_node_runs_on_a_jvm_without_the_flight_recorder() throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--limit-modules",
-                        MODULES,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Plain.class.getName())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+    void a_node_runs_on_a_jvm_without_the_flight_recorder() {
+        String output = Launcher.java(Plain.class)
+                .options("--limit-modules", MODULES)
+                .run()
+                .assertCode(0);
         assertThat(output).contains("the sum is 1, the recorder is not there");
     }
 

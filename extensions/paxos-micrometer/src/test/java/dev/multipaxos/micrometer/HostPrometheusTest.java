@@ -11,6 +11,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -151,14 +152,12 @@ class HostPrometheusTest {
     }
 
     @Test
-    void the_alerts_of_hosts_pass_their_rule_tests() throws IOException, InterruptedException {
-        Process promtool = new ProcessBuilder(
+    void the_alerts_of_hosts_pass_their_rule_tests() {
+        String output = Launcher.of(
                         program("promtool").toString(), "test", "rules", "src/test/resources/host-alerts-test.yml")
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(promtool.getInputStream().readAllBytes(), UTF_8);
+                .run()
+                .assertCode(0);
 
-        assertThat(promtool.waitFor()).as(output).isZero();
         assertThat(output).contains("SUCCESS");
     }
 }

@@ -3,13 +3,12 @@ package dev.multipaxos.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.testkit.MemoryStorage;
 import io.micrometer.core.instrument.Meter;
@@ -22,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 class PaxosMetricsTest {
@@ -217,24 +215,14 @@ class PaxosMetricsTest {
 
     @Test
     void binding_two_running_nodes_with_the_same_tags_logs_a_warning() {
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        Logger logger = (Logger) LoggerFactory.getLogger(StatusGauges.class);
-        logger.addAppender(log);
-        log.start();
-        logger.setAdditive(false);
-        try (Cluster orders = new Cluster(1).startAll();
+        try (Warnings log = new Warnings(StatusGauges.class.getName(), Level.WARN);
+                Cluster orders = new Cluster(1).startAll();
                 Cluster stock = new Cluster(1).startAll()) {
             new PaxosMetrics(orders.node(1), Tags.of("cluster", "orders")).bindTo(registry);
             new PaxosMetrics(orders.node(1)).bindTo(registry);
-            assertThat(log.list).isEmpty();
+            assertThat(log.lines()).isEmpty();
             new PaxosMetrics(stock.node(1)).bindTo(registry);
-            assertThat(log.list)
-                    .singleElement()
-                    .satisfies(warning -> assertThat(warning.getFormattedMessage())
-                            .contains("node 1", "give each cluster its own tag"));
-        } finally {
-            logger.setAdditive(true);
-            logger.detachAppender(log);
+            assertThat(log.lines()).singleElement().asString().contains("node 1", "give each cluster its own tag");
         }
     }
 

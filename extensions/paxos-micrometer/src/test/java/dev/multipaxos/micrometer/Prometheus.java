@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.multipaxos.fixtures.ChildProcess;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import java.io.File;
 import java.io.IOException;
@@ -23,9 +25,8 @@ import java.util.stream.Collectors;
 /** A Prometheus process for one test. It scrapes the given local ports every second. */
 final class Prometheus implements AutoCloseable {
 
-    private final Process process;
+    private final ChildProcess process;
     private final String address;
-    private final Path log;
     private final HttpClient http = HttpClient.newHttpClient();
 
     /** {@return the Prometheus executable, if it is installed} */
@@ -49,32 +50,22 @@ final class Prometheus implements AutoCloseable {
                     static_configs: [{targets: [%s]}]
                 """.formatted(rules.toAbsolutePath(), targets));
         address = Ports.freeAddresses(1).get(0);
-        log = directory.resolve("prometheus.log");
-        process = new ProcessBuilder(
+        process = Launcher.of(
                         program.toString(),
                         "--config.file=" + settings,
                         "--storage.tsdb.path=" + directory.resolve("data"),
                         "--web.listen-address=" + address)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
+                .log(directory.resolve("prometheus.log"))
                 .start();
     }
 
     /** {@return whether Prometheus is ready} Fails if the process has exited. */
     boolean isReady() {
         try {
-            assertThat(process.isAlive()).as(() -> read(log)).isTrue();
+            process.assertAlive();
             return get("/-/ready").statusCode() == 200;
         } catch (IOException e) {
             return false; // Prometheus is not listening yet.
-        }
-    }
-
-    private static String read(Path file) {
-        try {
-            return Files.readString(file);
-        } catch (IOException e) {
-            return e.toString();
         }
     }
 
@@ -103,7 +94,6 @@ final class Prometheus implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroy();
-        process.onExit().join();
+        process.terminate();
     }
 }

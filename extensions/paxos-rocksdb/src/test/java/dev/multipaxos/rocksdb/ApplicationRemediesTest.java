@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.rocksdb.Tally.Bug;
 import java.io.IOException;

@@ -11,6 +11,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;

@@ -16,6 +16,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.ranges.IntervalClock;
 import dev.multipaxos.ranges.RangeServer;
 import dev.multipaxos.ranges.Ranges;

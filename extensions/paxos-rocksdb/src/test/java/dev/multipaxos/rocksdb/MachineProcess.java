@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.SystemTools;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.storage.FileStorage;
@@ -22,7 +23,6 @@ import java.io.InputStreamReader;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
@@ -35,30 +35,31 @@ import java.util.zip.ZipOutputStream;
  */
 final class MachineProcess implements AutoCloseable {
     private final Path applicationJar;
-    private final MemberProcess process;
+    private final MemberProcess member;
 
     MachineProcess(GrownCluster cluster, Map<String, String> environment, String... jvmOptions) throws IOException {
         this(cluster, List.of(), environment, jvmOptions);
     }
 
-    /** Starts the JVM through a launcher, whose words precede the {@code java} command. */
-    MachineProcess(GrownCluster cluster, List<String> launcher, Map<String, String> environment, String... jvmOptions)
+    /** Starts the JVM through a wrapper, whose words precede the {@code java} command. */
+    MachineProcess(GrownCluster cluster, List<String> wrapper, Map<String, String> environment, String... jvmOptions)
             throws IOException {
         Path directory = Files.createTempDirectory(cluster.path(""), "process-");
         applicationJar = packApplication(directory);
-        List<String> command = new ArrayList<>(launcher);
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m"));
-        command.addAll(List.of(jvmOptions));
-        command.addAll(List.of(
-                "-cp", applicationJar + File.pathSeparator + classPath(directory), MachineProcess.class.getName()));
-        command.add(cluster.path("machine-1").toString());
-        List.of(1, 2, 3).forEach(id -> command.add(cluster.machine(id).address));
-        ProcessBuilder program = new ProcessBuilder(command);
-        program.environment().remove("ROCKSDB_SHAREDLIB_DIR");
-        program.environment().put("LC_ALL", "C.UTF-8");
-        program.environment().putAll(environment);
-        process = new MemberProcess(directory, program);
+        Launcher program = Launcher.java(MachineProcess.class)
+                .under(wrapper)
+                .options(Launcher.SHORT_RUN)
+                .options("-Xmx256m")
+                .options(jvmOptions)
+                .classPath(applicationJar + File.pathSeparator + classPath(directory))
+                .arguments(cluster.path("machine-1").toString())
+                .environment(variables -> {
+                    variables.remove("ROCKSDB_SHAREDLIB_DIR");
+                    variables.put("LC_ALL", "C.UTF-8");
+                    variables.putAll(environment);
+                });
+        List.of(1, 2, 3).forEach(id -> program.arguments(cluster.machine(id).address));
+        member = new MemberProcess(program);
     }
 
     /** {@return a jar with a class that the application loads only for a rare command} */
@@ -102,26 +103,26 @@ final class MachineProcess implements AutoCloseable {
     }
 
     /** Starts or restarts the member, and returns either its error message or its {@link GrownCluster#data}. */
-    String start(Kind kind) throws IOException {
+    String start(Kind kind) {
         return start(kind, 128 << 20);
     }
 
-    String start(Kind kind, long memoryBytes) throws IOException {
-        return process.query("start " + kind + " " + memoryBytes);
+    String start(Kind kind, long memoryBytes) {
+        return member.query("start " + kind + " " + memoryBytes);
     }
 
     /** {@return the member's error message if it has failed, and otherwise its health} */
-    String condition() throws IOException {
-        return process.query("condition");
+    String condition() {
+        return member.query("condition");
     }
 
-    void stop() throws IOException {
-        process.query("stop");
+    void stop() {
+        member.query("stop");
     }
 
     /** Sets the limit that {@code ulimit -n} sets in a shell. */
-    void limitOpenFiles(int limit) throws IOException {
-        assertThat(SystemTools.run("prlimit", "--pid=" + process.pid(), "--nofile=" + limit + ":"))
+    void limitOpenFiles(int limit) {
+        assertThat(SystemTools.run("prlimit", "--pid=" + member.process.pid(), "--nofile=" + limit + ":"))
                 .isEmpty();
     }
 
@@ -132,7 +133,7 @@ final class MachineProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        process.kill();
+        member.process.close();
     }
 
     public static void main(String[] args) throws IOException {

@@ -10,22 +10,19 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import org.rocksdb.ColumnFamilyOptions;
 
 /**
@@ -35,40 +32,24 @@ import org.rocksdb.ColumnFamilyOptions;
 final class MemberProcess {
     static final Duration PATIENCE = Duration.ofMinutes(5);
 
-    private final Process process;
-    private final Path output;
+    final ChildProcess process;
     private int requests;
 
     /**
      * Starts a member. If the directory contains a database named {@code old}, the member bootstraps a cluster from
      * that database. Otherwise it joins a running cluster.
      */
-    MemberProcess(Path directory, int id, List<String> addresses, int stateMiB) throws IOException {
-        this(
-                directory,
-                new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=" + (stateMiB > 256 ? 4 : 1),
-                        "-Dlog=INFO",
-                        "-Djava.io.tmpdir=" + directory,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        MemberProcess.class.getName(),
-                        directory.toString(),
-                        String.valueOf(id),
-                        addresses.get(id - 1),
-                        addresses.get(0),
-                        String.valueOf(stateMiB)));
+    MemberProcess(Path directory, int id, List<String> addresses, int stateMiB) {
+        this(Launcher.java(MemberProcess.class)
+                .options("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (stateMiB > 256 ? 4 : 1))
+                .options("-Dlog=INFO", "-Djava.io.tmpdir=" + directory)
+                .arguments(directory.toString(), String.valueOf(id), addresses.get(id - 1), addresses.get(0))
+                .arguments(String.valueOf(stateMiB)));
     }
 
     /** Starts a program that responds to each line of its input as {@link #main} does. */
-    MemberProcess(Path directory, ProcessBuilder program) throws IOException {
-        output = Files.createTempFile(directory, "member-", ".out");
-        process = program.redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
+    MemberProcess(Launcher program) {
+        process = program.timeout(PATIENCE).start();
     }
 
     /**
@@ -130,42 +111,13 @@ final class MemberProcess {
         return String.valueOf(node.status().log().executedSlot() - first);
     }
 
-    String query(String query) throws IOException {
-        process.getOutputStream().write((query + "\n").getBytes(UTF_8));
-        process.getOutputStream().flush();
+    String query(String query) {
+        process.send(query);
         requests++;
-        return awaitLine("result " + requests + " (.*);").group(1);
-    }
-
-    String output() {
-        try {
-            return new String(Files.readAllBytes(output), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    MatchResult awaitLine(String regex) {
-        Pattern pattern = Pattern.compile(regex);
-        await(() -> pattern.matcher(output()).find());
-        return pattern.matcher(output()).results().findFirst().orElseThrow();
-    }
-
-    void await(BooleanSupplier condition) {
-        long begun = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(process.isAlive() && System.nanoTime() - begun < PATIENCE.toNanos())
-                    .withFailMessage(this::output)
-                    .isTrue();
-            LockSupport.parkNanos(5_000_000);
-        }
-    }
-
-    long pid() {
-        return process.pid();
+        return process.awaitOutput("result " + requests + " (.*);").group(1);
     }
 
     void kill() {
-        process.destroyForcibly().onExit().join();
+        process.kill();
     }
 }

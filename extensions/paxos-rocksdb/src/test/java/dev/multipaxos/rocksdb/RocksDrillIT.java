@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Codec;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.fixtures.SmallFileSystem;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyOptions;
@@ -63,7 +63,7 @@ class RocksDrillIT {
         members.values().forEach(MemberProcess::kill);
     }
 
-    private MemberProcess start(int id) throws IOException {
+    private MemberProcess start(int id) {
         members.put(id, new MemberProcess(directory, id, addresses, MIB));
         return member(id);
     }
@@ -119,13 +119,13 @@ class RocksDrillIT {
      * Kills the joining member at four points: while it downloads the snapshot, before it installs the snapshot, during
      * the installation, and after the installation has renamed the database directory.
      */
-    private void joinWithKills() throws IOException {
+    private void joinWithKills() {
         Path incoming = store(3).resolve("checkpoints/incoming");
         BooleanSupplier isRenamed =
                 () -> !Files.exists(incoming.resolve("files")) && Files.exists(store(3).resolve("db-1"));
         MemberProcess member = start(3);
         CompletableFuture<?> added = client.members().add(3).future();
-        member.await(() -> diskBytes(incoming) > BYTES / 2 || isRenamed.getAsBoolean());
+        member.process.await("half of the transfer", () -> diskBytes(incoming) > BYTES / 2 || isRenamed.getAsBoolean());
         member.kill();
 
         if (!isRenamed.getAsBoolean()) {
@@ -135,7 +135,7 @@ class RocksDrillIT {
             assertThat(fetched).isLessThan(60);
         }
         for (BooleanSupplier point : List.of(() -> Files.exists(incoming.resolve("files/LOCK")), isRenamed)) {
-            start(3).await(() -> point.getAsBoolean() || isRenamed.getAsBoolean());
+            start(3).process.await("the installation", () -> point.getAsBoolean() || isRenamed.getAsBoolean());
             member(3).kill();
         }
         start(3);
@@ -174,9 +174,7 @@ class RocksDrillIT {
 
     @Test
     void a_full_disk_stops_the_member_with_a_remedy_and_loses_nothing() throws Exception {
-        String volume = Files.createDirectory(store(1)).toString();
-        Assumptions.assumeTrue(
-                run("mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs", volume), "mounting a small volume needs root");
+        SmallFileSystem volume = SmallFileSystem.mount(store(1), 2);
         try {
             createDatabase(1);
             MemberProcess member = start(1);
@@ -184,27 +182,19 @@ class RocksDrillIT {
             for (int i = 0; i < 30; i++) {
                 CompletableFuture<String> unused = client.propose("pad " + "x".repeat(100_000));
             }
-            member.awaitLine("node 1 stops: .* its disk is full. Free space");
+            member.process.awaitOutput("node 1 stops: .* its disk is full. Free space");
             member.kill();
 
-            assertThat(run("mount", "-o", "remount,size=64m", volume)).isTrue();
+            volume.resize(64);
             assertThat(start(1).query("summary")).startsWith("1000:");
         } finally {
             stop();
-            run("umount", volume);
-        }
-    }
-
-    private static boolean run(String... command) throws InterruptedException {
-        try {
-            return new ProcessBuilder(command).start().waitFor() == 0;
-        } catch (IOException noSuchCommand) {
-            return false;
+            volume.close();
         }
     }
 
     private static double fetchedPercent(MemberProcess member) {
-        MatchResult line = member.awaitLine(FETCHED);
+        MatchResult line = member.process.awaitOutput(FETCHED);
         return Math.round(1_000.0 * Long.parseLong(line.group(2)) / Long.parseLong(line.group(1))) / 10.0;
     }
 

@@ -2,10 +2,10 @@ package dev.multipaxos.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -39,21 +39,13 @@ class StoreFilesTest {
         Runtime.getRuntime().halt(0);
     }
 
-    private String run(Path temporary, String mode) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Djava.io.tmpdir=" + temporary,
-                "-cp",
-                System.getProperty("java.class.path"),
-                StoreFilesTest.class.getName(),
-                directory.resolve("store").toString(),
-                mode);
-        builder.environment().remove("ROCKSDB_SHAREDLIB_DIR");
-        Process process = builder.redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
+    private String run(Path temporary, String mode) {
+        return Launcher.java(StoreFilesTest.class)
+                .options("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary)
+                .arguments(directory.resolve("store").toString(), mode)
+                .environment(variables -> variables.remove("ROCKSDB_SHAREDLIB_DIR"))
+                .run()
+                .assertCode(0);
     }
 
     @Test

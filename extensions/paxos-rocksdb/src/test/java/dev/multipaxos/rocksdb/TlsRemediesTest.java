@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import dev.multipaxos.util.Directories;

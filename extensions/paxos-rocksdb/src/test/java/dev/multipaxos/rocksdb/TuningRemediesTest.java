@@ -18,6 +18,7 @@ import dev.multipaxos.LocalGroup;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Retention;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.BackupReport;
 import dev.multipaxos.operator.Operator;
@@ -219,7 +220,7 @@ class TuningRemediesTest extends RemedyTestBase {
     }
 
     private static long restartAndCountReplayedSlots(GrownCluster cluster) {
-        try (Warnings log = new Warnings(Level.INFO)) {
+        try (Warnings log = new Warnings("dev.multipaxos", Level.INFO)) {
             cluster.restart(machine -> {}, 1);
             String line = log.await("node 1 opened storage");
             return suggested(line, "executed up to slot (\\d+)") - suggested(line, "started after slot (\\d+)");

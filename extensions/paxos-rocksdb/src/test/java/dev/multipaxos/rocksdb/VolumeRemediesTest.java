@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.SmallFileSystem;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.util.Directories;
 import java.io.File;

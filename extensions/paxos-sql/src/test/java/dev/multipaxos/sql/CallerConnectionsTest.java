@@ -7,6 +7,7 @@ import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.PortForwarder;
 import dev.multipaxos.transport.netty.Tls;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.store.CrashPoints;

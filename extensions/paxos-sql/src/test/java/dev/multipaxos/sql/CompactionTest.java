@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Connections;

@@ -3,6 +3,7 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Reply;

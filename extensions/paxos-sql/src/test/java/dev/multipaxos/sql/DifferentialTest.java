@@ -7,6 +7,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.Observation.End;
 import dev.multipaxos.sql.RandomFaults.Fault;
 import dev.multipaxos.testkit.LocalNetwork;
@@ -187,7 +188,7 @@ class DifferentialTest {
 
     private void awaitProgress() {
         int wanted = commits.get() + COMMITS_PER_STEP;
-        Trio.await("more commits", () -> {
+        Await.until("more commits", () -> {
             callers.forEach(caller -> caller.getNow(null)); // This throws the failure of a caller.
             return commits.get() >= wanted;
         });
@@ -195,7 +196,7 @@ class DifferentialTest {
 
     /** Runs a transaction until it has committed. */
     private void commit(TransactionPlan plan, Trio trio) {
-        Trio.await("the commit of " + plan, () -> {
+        Await.until("the commit of " + plan, () -> {
             Observation seen = PlanRunner.run(plan, trio.member(1));
             return seen.end() != End.ABORTED && observations.add(seen);
         });

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
 import java.io.IOException;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DiskSpace.Level;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ class FullDisksTest {
     private void pretend(DiskSpace space, int... ids) {
         IntStream.of(ids).forEach(id -> trio.log(id).pretend(space));
         for (int id : ids) {
-            Trio.await(
+            Await.until(
                     "the measurement",
                     () -> trio.member(id).node().status().storage().disk().equals(space));
         }
@@ -58,7 +59,7 @@ class FullDisksTest {
 
     /** Repeats a statement until it is refused with this text, or, if the text is empty, until it is accepted. */
     private void awaitOutcome(int id, String sql, String refusal) {
-        Trio.await("the outcome '" + refusal + "'", () -> {
+        Await.until("the outcome '" + refusal + "'", () -> {
             try {
                 trio.member(id).transact(run -> run.update(sql));
                 return refusal.isEmpty();
@@ -70,7 +71,7 @@ class FullDisksTest {
 
     private void awaitNoOldTable(int id) {
         String sql = "SELECT 1 FROM sqlite_schema WHERE name = 'old'";
-        Trio.await(
+        Await.until(
                 "the DROP", () -> trio.member(id).query(Consistency.LOCAL, sql).isEmpty());
     }
 
@@ -103,7 +104,7 @@ class FullDisksTest {
         int second = full % 3 + 1;
         int third = second % 3 + 1;
         pretend(FULL, full);
-        Trio.await("another leader", () -> trio.awaitLeader() != full);
+        Await.until("another leader", () -> trio.awaitLeader() != full);
         awaitOutcome(second, INSERT, "");
         pretend(FULL, second);
         awaitOutcome(third, INSERT, "Only DELETE and DROP");
@@ -115,7 +116,7 @@ class FullDisksTest {
     void the_application_in_a_full_member_reads_and_writes_through_the_leader() throws SQLException {
         int full = trio.awaitLeader() % 3 + 1;
         pretend(FULL, full);
-        Trio.await("another leader", () -> trio.awaitLeader() != full);
+        Await.until("another leader", () -> trio.awaitLeader() != full);
         awaitOutcome(full, INSERT, "");
         try (Connection connection = trio.member(full).dataSource().getConnection()) {
             assertThat(update(connection, "DELETE FROM t WHERE n = 1")).isOne();

@@ -13,6 +13,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.SmallFileSystem;
 import dev.multipaxos.fixtures.SystemTools;
 import dev.multipaxos.operator.BackupOptions;
@@ -32,7 +33,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -189,13 +189,14 @@ class GrownSqlClusterTest {
     }
 
     private void runProcess(Class<?> main, String heap, List<String> prefix) throws IOException {
-        List<String> command = new ArrayList<>(prefix);
         stop();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of(heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        command.addAll(List.of(main.getName(), directory.toString()));
-        assertThat(SystemTools.run(command.toArray(String[]::new))).isEmpty();
+        Launcher.java(main)
+                .under(prefix)
+                .options(heap)
+                .options(Launcher.SHORT_RUN)
+                .arguments(directory.toString())
+                .run()
+                .assertCode(0);
     }
 
     private static GrownSqlClusterTest inOwnProcess(String directory) {

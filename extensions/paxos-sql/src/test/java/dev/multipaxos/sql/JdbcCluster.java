@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.MemoryStorage;
@@ -17,9 +18,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.function.Executable;
@@ -54,25 +52,15 @@ final class JdbcCluster implements AutoCloseable {
                             .timing(timing))
                     .start());
         }
-        await(() -> running.stream()
+        Cluster.await(() -> running.stream()
                 .allMatch(member ->
                         member.node().status().membership().awaitedFounders().isEmpty()));
         leader();
     }
 
-    static void await(BooleanSupplier condition) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertThat(deadlineNanos - System.nanoTime())
-                    .as("time left for the condition")
-                    .isPositive();
-            LockSupport.parkNanos(2_000_000);
-        }
-    }
-
     private SqlDatabase member(boolean leads) {
         List<SqlDatabase> found = new ArrayList<>();
-        await(() -> found.addAll(running.stream()
+        Cluster.await(() -> found.addAll(running.stream()
                 .filter(member -> member.node().status().isLeader() == leads)
                 .toList()));
         return found.get(0);

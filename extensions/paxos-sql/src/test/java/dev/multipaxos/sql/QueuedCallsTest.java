@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Call;
@@ -102,7 +103,7 @@ class QueuedCallsTest {
         call.setServer(sendAndDisconnect(call).getServer());
         sendAndDisconnect(call.setData(WRITE.substring(0, bytes)));
         call.clearData().setRequestOffset(bytes);
-        Trio.await("the end of the call", () -> sendAndDisconnect(call).getStatus() != CallResponse.Status.PENDING);
+        Await.until("the end of the call", () -> sendAndDisconnect(call).getStatus() != CallResponse.Status.PENDING);
         return sendAndDisconnect(call);
     }
 
@@ -136,9 +137,9 @@ class QueuedCallsTest {
         RemoteChannel.Link link = new RemoteChannel.Link(request -> send(request, disconnected));
         try (Session session =
                 impatient(isRemote ? caller -> new RemoteChannel(link, caller) : member.endpoint()::open)) {
-            Trio.await(
+            Await.until(
                     "a stalled batch", () -> proposed.isDone() || (mayHaveBeenApplied(session) && proposed.isDone()));
-            Trio.await("a call without effect", () -> !mayHaveBeenApplied(session));
+            Await.until("a call without effect", () -> !mayHaveBeenApplied(session));
         } finally {
             stalled.completeExceptionally(new PaxosException.Unavailable("the test is over"));
         }

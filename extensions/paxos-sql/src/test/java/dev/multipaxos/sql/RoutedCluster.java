@@ -3,6 +3,7 @@ package dev.multipaxos.sql;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.PortForwarder;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.spi.Transport;

@@ -5,6 +5,7 @@ import static dev.multipaxos.sql.StoredFiles.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.sql.proto.SqlProto.Batch;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.sql.JdbcCluster.Route;

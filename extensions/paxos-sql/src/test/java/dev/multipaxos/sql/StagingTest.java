@@ -9,6 +9,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Effect;

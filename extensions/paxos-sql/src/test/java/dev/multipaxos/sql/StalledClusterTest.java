@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Await;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -41,7 +42,7 @@ class StalledClusterTest {
         leader = trio.awaitLeader();
         embedded = trio.member(leader).dataSource().getConnection();
         List<Connection> opened = new ArrayList<>();
-        Trio.await("a connection within the short timeout", () -> connects(opened));
+        Await.until("a connection within the short timeout", () -> connects(opened));
         remote = opened.get(0);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.io.IOException;
@@ -18,8 +19,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Three members in one process, with logs in memory. Any thread may call {@link #member}. */
@@ -28,7 +27,6 @@ final class Trio implements AutoCloseable {
     static final Timing STABLE = Timing.defaults().withElectionTimeout(Duration.ofSeconds(2));
 
     private static final List<String> LOCAL = List.of("local:1", "local:2", "local:3");
-    private static final Duration LONG = Duration.ofSeconds(30);
 
     private final LocalNetwork network = new LocalNetwork(1);
     private final List<MemoryStorage> logs = new ArrayList<>();
@@ -121,7 +119,7 @@ final class Trio implements AutoCloseable {
      */
     void awaitBootstrap() {
         for (SqlDatabase member : members) {
-            await(
+            Await.until(
                     "bootstrap",
                     () -> member.node().status().membership().awaitedFounders().isEmpty());
         }
@@ -130,7 +128,7 @@ final class Trio implements AutoCloseable {
     /** Waits until a member considers itself the leader, and returns its id. */
     int awaitLeader() {
         AtomicInteger id = new AtomicInteger();
-        await(
+        Await.until(
                 "a leader",
                 () -> member(id.updateAndGet(last -> last % 3 + 1))
                         .node()
@@ -142,7 +140,7 @@ final class Trio implements AutoCloseable {
     /** Makes another member the leader. A transfer that times out is repeated. */
     void changeLeader() {
         int leader = awaitLeader();
-        await("another leader", () -> {
+        Await.until("another leader", () -> {
             try {
                 return member(leader).node().transferLeadership(leader % 3 + 1).join() != leader;
             } catch (CompletionException e) {
@@ -150,16 +148,6 @@ final class Trio implements AutoCloseable {
                 return false;
             }
         });
-    }
-
-    static void await(String what, BooleanSupplier condition) {
-        long begunNanos = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - begunNanos)
-                    .as("time spent waiting for %s", what)
-                    .isLessThan(LONG.toNanos());
-            LockSupport.parkNanos(1_000_000);
-        }
     }
 
     void stop(int id) {

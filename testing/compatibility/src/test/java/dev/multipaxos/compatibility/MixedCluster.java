@@ -3,6 +3,8 @@ package dev.multipaxos.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.multipaxos.fixtures.ChildProcess;
+import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +30,8 @@ final class MixedCluster {
     private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
 
     private final Path place;
-    private final Map<Integer, Program> members = new TreeMap<>();
-    private final List<Program> clients = new ArrayList<>();
+    private final Map<Integer, ChildProcess> members = new TreeMap<>();
+    private final List<ChildProcess> clients = new ArrayList<>();
     private String founders = "";
     private boolean runsServices; // true for ServiceMember and ServiceClient, false for LanesMember and LanesClient
 
@@ -61,7 +63,7 @@ final class MixedCluster {
         Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
         members.put(
                 id,
-                new Program(
+                launch(
                         version,
                         logFile(id),
                         program,
@@ -74,7 +76,7 @@ final class MixedCluster {
     void join(int id, Version version, String address, String seed) {
         members.put(
                 id,
-                new Program(
+                launch(
                         version,
                         logFile(id),
                         ServiceMember.class,
@@ -92,13 +94,34 @@ final class MixedCluster {
             Stream.of(founders.split(",")).forEach(member -> arguments.add(member.substring(member.indexOf('=') + 1)));
         }
         Class<?> program = runsServices ? ServiceClient.class : LanesClient.class;
-        clients.add(new Program(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
+        clients.add(launch(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
+    }
+
+    /** Starts a program that prints one line for each line of its input, and exits when its input ends. */
+    private static ChildProcess launch(Version version, Path log, Class<?> program, String... arguments) {
+        return Launcher.java(program)
+                .options(Launcher.SHORT_RUN)
+                .options(
+                        "-Xmx200m",
+                        // A killed process leaves the native libraries of SQLite and RocksDB in this directory.
+                        "-Djava.io.tmpdir=" + log.getParent(),
+                        "-Dorg.slf4j.simpleLogger.showDateTime=true",
+                        "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS")
+                .classPath(version.classPathText())
+                .arguments(arguments)
+                .errorLog(log)
+                .start();
+    }
+
+    private void shutDown(int id) {
+        member(id).closeInput();
+        member(id).awaitExit();
     }
 
     /** Shuts a member down while writes are in flight. */
     void stop(int id) {
         startBurst();
-        member(id).close();
+        shutDown(id);
     }
 
     /** Kills a member while writes are in flight. */
@@ -125,7 +148,7 @@ final class MixedCluster {
     /** Restarts a member while the {@link ServiceClient}s have no request in flight. */
     void replaceWithoutClients(int id, Version version) {
         clients.forEach(client -> client.ask("suspend"));
-        member(id).close();
+        shutDown(id);
         start(id, version);
         awaitCaughtUp(id);
         clients.forEach(client -> client.ask("resume"));
@@ -144,11 +167,11 @@ final class MixedCluster {
     }
 
     void killAll() {
-        clients.forEach(Program::kill);
-        members.values().forEach(Program::kill);
+        clients.forEach(ChildProcess::kill);
+        members.values().forEach(ChildProcess::kill);
     }
 
-    Program member(int id) {
+    ChildProcess member(int id) {
         return Objects.requireNonNull(members.get(id));
     }
 
@@ -175,7 +198,7 @@ final class MixedCluster {
     /** {@return the last acknowledged number of each lane of each client} */
     Map<String, Long> acknowledged() {
         Map<String, Long> all = new TreeMap<>();
-        for (Program client : clients) {
+        for (ChildProcess client : clients) {
             String text = client.ask("how far?");
             assertThat(text).doesNotContain("Exception");
             all.putAll(lanes(text));

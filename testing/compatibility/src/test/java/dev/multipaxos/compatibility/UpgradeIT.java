@@ -206,7 +206,7 @@ class UpgradeIT {
             hosts.stop(1);
             cluster.configureServices("HOST/1=" + hosts.address(1));
             cluster.start(1, earlier(version));
-            assertThat(cluster.member(1).awaitEnd()).isNotZero();
+            assertThat(cluster.member(1).awaitExit()).isNotZero();
             assertThat(cluster.log(1)).contains("start it with the library of the other members, or a later one");
 
             hosts.join(1);
@@ -258,7 +258,7 @@ class UpgradeIT {
         assertThat(cluster.member(1).ask("snapshot")).isNotEqualTo("0");
         cluster.awaitMore();
         assertThat(cluster.member(1).ask("halt")).isEqualTo("at the next command");
-        assertThat(cluster.member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
+        assertThat(cluster.member(1).awaitExit()).isEqualTo(Lanes.HALTED);
     }
 
     /**
@@ -402,7 +402,7 @@ class UpgradeIT {
         cluster.awaitCaughtUp(1);
         cluster.stop(1);
         cluster.start(1, earlier(version));
-        assertThat(cluster.member(1).awaitEnd()).isNotZero();
+        assertThat(cluster.member(1).awaitExit()).isNotZero();
         assertThat(cluster.log(1)).contains("level 8: start it with the library of the other members");
         cluster.start(1, today(version));
         assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);

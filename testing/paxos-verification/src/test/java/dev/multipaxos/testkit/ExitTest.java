@@ -9,15 +9,13 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.File;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,25 +47,17 @@ class ExitTest {
 
     @ParameterizedTest
     @EnumSource(Place.class)
-    void exit_from_a_callback_ends_the_process_and_closes_the_node_and_the_client(Place place) throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UnlockDiagnosticVMOptions",
-                        "-XX:-BytecodeVerificationRemote",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("jdk.module.path", "")
-                                + File.pathSeparator
-                                + System.getProperty("java.class.path"),
-                        Application.class.getName(),
-                        place.name())
-                .redirectErrorStream(true)
-                .start();
-        // Kill a process that hangs through its handle: Process.destroyForcibly would close its output.
-        process.onExit().completeOnTimeout(process, 100, TimeUnit.SECONDS).thenRun(process.toHandle()::destroyForcibly);
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isEqualTo(3);
+    void exit_from_a_callback_ends_the_process_and_closes_the_node_and_the_client(Place place) {
+        String output = Launcher.java(Application.class)
+                .options(Launcher.NO_VERIFICATION)
+                .options(Launcher.SHORT_RUN)
+                .classPath(System.getProperty("jdk.module.path", "")
+                        + File.pathSeparator
+                        + System.getProperty("java.class.path"))
+                .arguments(place.name())
+                .timeout(Duration.ofSeconds(100))
+                .run()
+                .assertCode(3);
         assertThat(output).contains("the node is closed", "the client is closed");
     }
 

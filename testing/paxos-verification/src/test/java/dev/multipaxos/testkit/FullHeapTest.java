@@ -1,7 +1,5 @@
 package dev.multipaxos.testkit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupHandle;
 import dev.multipaxos.GroupType;
@@ -12,14 +10,11 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.transport.netty.NettyTransport;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,30 +25,13 @@ class FullHeapTest {
 
     @ParameterizedTest
     @CsvSource({"node, apply", "host, apply", "node, application", "host, application"})
-    void the_listener_is_notified(String kind, String filler, @TempDir Path directory) throws Exception {
-        Path log = directory.resolve("log");
-        Process server = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx32m",
-                        "-XX:+UseG1GC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Server.class.getName(),
-                        kind,
-                        filler,
-                        Ports.freeAddresses(1).get(0))
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            assertThat(server.waitFor(2, TimeUnit.MINUTES))
-                    .as(Files.readString(log))
-                    .isTrue();
-            assertThat(server.exitValue()).as(Files.readString(log)).isEqualTo(NOTIFIED);
-        } finally {
-            server.destroyForcibly().waitFor();
-        }
+    void the_listener_is_notified(String kind, String filler) {
+        Launcher.java(Server.class)
+                .options("-Xmx32m", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1")
+                .arguments(kind, filler, Ports.freeAddresses(1).get(0))
+                .timeout(Duration.ofMinutes(2))
+                .run()
+                .assertCode(NOTIFIED);
     }
 
     static final class Server extends Counter implements NodeListener, HostListener {

@@ -4,9 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Membership;
@@ -17,22 +14,20 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.spi.DiskSpace;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
 
 /** Tests the health, the meters and the log of real hosts. */
 @Timeout(180)
@@ -41,28 +36,15 @@ class HostMonitoringTest {
 
     private static final int GROUPS = 30;
 
-    private final Logger library = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime");
-    private final Logger groups = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime.host.HostedGroup");
-    private final Level groupsLevel = groups.getLevel();
-    private final List<String> lines = new CopyOnWriteArrayList<>();
-    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent line) {
-            lines.add(line.getFormattedMessage());
-        }
-    };
+    private final Warnings library = new Warnings("dev.multipaxos.runtime", Level.WARN);
 
-    @BeforeEach
-    void listen() {
-        appender.start();
-        groups.setLevel(Level.WARN);
-        library.addAppender(appender);
-    }
+    /** Enables a logger that the other tests turn off. */
+    private final Warnings groups = new Warnings("dev.multipaxos.runtime.host.HostedGroup", Level.WARN);
 
     @AfterEach
     void leave() {
-        library.detachAppender(appender);
-        groups.setLevel(groupsLevel);
+        library.close();
+        groups.close();
     }
 
     private static boolean isIdleAndHealthy(HostStatus status) {
@@ -140,12 +122,12 @@ class HostMonitoringTest {
         }
         // A host logs a repeated message once, and later logs a summary of the repetitions, at the latest when the host
         // is closed. A slow run may log a second summary.
-        List<String> errors = lines.stream()
+        List<String> errors = library.lines().stream()
                 .filter(line -> line.contains("stopped on host 1;"))
                 .toList();
         assertThat(errors).hasSizeBetween(2, 3);
         assertThat(errors.get(1)).startsWith("host 1: a message was repeated").contains("cannot be decremented");
-        assertThat(lines)
+        assertThat(library.lines())
                 .filteredOn(line -> line.contains("host 1: the listener threw"))
                 .hasSizeBetween(2, 4);
     }
@@ -166,9 +148,11 @@ class HostMonitoringTest {
 
             disk.pretend(new DiskSpace(DiskSpace.Level.FULL, 5));
             assertThat(host.status().health().has(Reason.DISK_FULL)).isTrue();
-            Cluster.await(() ->
-                    lines.stream().anyMatch(line -> line.contains("was repeated") && line.contains("nearly full")));
-            assertThat(lines).filteredOn(line -> line.contains("nearly full")).hasSize(2);
+            Cluster.await(() -> library.lines().stream()
+                    .anyMatch(line -> line.contains("was repeated") && line.contains("nearly full")));
+            assertThat(library.lines())
+                    .filteredOn(line -> line.contains("nearly full"))
+                    .hasSize(2);
 
             disk.pretend(DiskSpace.PLENTY);
             Cluster.await(() -> isIdleAndHealthy(host.status()));

@@ -7,6 +7,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.operator.BackupReport;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
@@ -204,10 +205,9 @@ class HostRestoreTest {
     @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a named pipe")
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_pipe_is_refused_without_waiting_for_its_writer() throws IOException, InterruptedException {
+    void a_pipe_is_refused_without_waiting_for_its_writer() {
         Path pipe = directory.path().resolve("pipe");
-        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
-                .isZero();
+        Launcher.of("mkfifo", pipe.toString()).run().assertCode(0);
 
         assertThatThrownBy(() -> Restoration.ofBackup(pipe)).hasMessageContaining("is not a regular file");
     }

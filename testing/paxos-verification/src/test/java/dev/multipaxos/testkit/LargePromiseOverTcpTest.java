@@ -1,7 +1,5 @@
 package dev.multipaxos.testkit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.multipaxos.Codec;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
@@ -14,9 +12,9 @@ import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -76,13 +74,8 @@ class LargePromiseOverTcpTest {
         }
     }
 
-    private static void await(BooleanSupplier what) {
-        while (!what.getAsBoolean()) {
-            assertThat(Thread.interrupted())
-                    .as("timed out waiting for the condition")
-                    .isFalse();
-            LockSupport.parkNanos(5_000_000);
-        }
+    private static void await(BooleanSupplier condition) {
+        Cluster.await(Duration.ofSeconds(300), condition);
     }
 
     private int leader() {

@@ -2,7 +2,6 @@ package dev.multipaxos.sqlclients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -23,7 +22,7 @@ final class LedgerProcess extends JavaProcess {
     }
 
     private void readOutput() {
-        process().inputReader(StandardCharsets.UTF_8).lines().forEach(line -> {
+        process().forEachLine(line -> {
             if (line.equals(LedgerMain.LOCKED)) {
                 locks.release();
                 return;

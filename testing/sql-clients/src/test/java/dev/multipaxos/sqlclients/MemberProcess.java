@@ -1,8 +1,5 @@
 package dev.multipaxos.sqlclients;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,16 +20,6 @@ final class MemberProcess extends JavaProcess {
 
     /** {@return the id of the leader that this member follows} This method waits until the member has started. */
     int leader() {
-        try {
-            process().getOutputStream().write('?');
-            process().getOutputStream().flush();
-            String line = process().inputReader(StandardCharsets.UTF_8).readLine();
-            if (line == null) {
-                throw new IOException("the output has ended");
-            }
-            return Integer.parseInt(line);
-        } catch (IOException e) {
-            throw new UncheckedIOException("a member has exited; see " + log, e);
-        }
+        return Integer.parseInt(process().ask(""));
     }
 }

@@ -3,7 +3,6 @@ package dev.multipaxos.sqlclients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.util.Directories;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +33,8 @@ class SpaceDrillIT {
                     SpaceDrillMain.class,
                     List.of(directory.toString(), addresses, Integer.toString(MEBIBYTES), Integer.toString(ROW_BYTES)));
             try {
-                client.process().inputReader(StandardCharsets.UTF_8).lines().forEach(System.out::println);
-                assertThat(client.process().waitFor())
+                client.process().forEachLine(System.out::println);
+                assertThat(client.process().awaitExit())
                         .as("the exit code; see %s", client.log)
                         .isZero();
             } finally {

@@ -1,8 +1,8 @@
 package dev.multipaxos.sql.sqlite;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -20,19 +20,12 @@ class NativeLibraryTest {
     }
 
     @Test
-    void a_killed_process_leaves_no_native_library(@TempDir Path temporary) throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Djava.io.tmpdir=" + temporary,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        NativeLibraryTest.class.getName())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    void a_killed_process_leaves_no_native_library(@TempDir Path temporary) {
+        Launcher.java(NativeLibraryTest.class)
+                .options("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary)
+                .run()
+                .assertCode(0);
 
-        assertThat(process.waitFor()).as(output).isZero();
         assertThat(temporary).isEmptyDirectory();
     }
 }

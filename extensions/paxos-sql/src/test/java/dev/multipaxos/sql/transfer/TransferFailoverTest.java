@@ -3,6 +3,7 @@ package dev.multipaxos.sql.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.sql.machine.SqlCodec;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,15 +78,7 @@ class TransferFailoverTest {
 
     /** Waits until bootstrap is complete. If a member stopped earlier, the other members would wait for it. */
     private void awaitBootstrap() {
-        long begunNanos = System.nanoTime();
-        for (SqlDatabase member : members) {
-            while (!member.node().status().membership().awaitedFounders().isEmpty()) {
-                assertThat(Duration.ofNanos(System.nanoTime() - begunNanos))
-                        .as("time spent waiting for bootstrap")
-                        .isLessThan(Duration.ofSeconds(30));
-                LockSupport.parkNanos(1_000_000);
-            }
-        }
+        members.forEach(member -> Cluster.awaitFounded(member.node()));
     }
 
     @Test

@@ -35,7 +35,7 @@ class TlsTransportContractTest extends NettyTransportContractTest {
     private static void openssl(String arguments) {
         try {
             CertificateAuthority.openssl(files, arguments);
-        } catch (IOException | InterruptedException e) {
+        } catch (IOException e) {
             throw new AssertionError(e);
         }
     }

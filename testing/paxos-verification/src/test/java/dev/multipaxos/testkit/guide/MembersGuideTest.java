@@ -6,6 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.LocalNetwork;
@@ -57,10 +58,10 @@ class MembersGuideTest {
         try (PaxosNode<Lockers.Take, String> one = startInitialMember(1);
                 PaxosNode<Void, Void> witness = witness(FOUNDERS, new MemoryStorage(), network.transport(3))) {
             one.propose(new Lockers.Take(7, "ann", 3_600)).join();
-            Waits.awaitFounded(witness);
+            Cluster.awaitFounded(witness);
             two.close();
             assertThat(one.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
-            Waits.await(() -> witness.status().leader() == 1);
+            Cluster.await(() -> witness.status().leader() == 1);
         } finally {
             two.close(); // The test may have failed before the first close.
         }
@@ -75,7 +76,7 @@ class MembersGuideTest {
                 nodes.add(startInitialMember(id));
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
-            nodes.forEach(Waits::awaitFounded);
+            nodes.forEach(Cluster::awaitFounded);
             nodes.get(2).close();
             nodes.add(join(
                     "lockers-4:4",

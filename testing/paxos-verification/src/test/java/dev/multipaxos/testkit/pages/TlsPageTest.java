@@ -10,13 +10,13 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,14 +61,10 @@ class TlsPageTest {
         }
     }
 
-    private void run(String commands) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder("bash", "-c", commands)
-                .directory(files.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        boolean isThere = process.waitFor() != 127;
-        assertThat(isThere && process.exitValue() != 0).as(output).isFalse();
+    private void run(String commands) {
+        Launcher.Result result =
+                Launcher.of("bash", "-c", commands).directory(files).run();
+        assertThat(result.code()).as(result.output()).isIn(0, 127); // With 127, a program is not installed.
     }
 
     @AfterEach

@@ -3,12 +3,12 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.storage.FileStorage;
 import java.io.File;
 import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,7 +40,7 @@ class DeterminismTest {
             "-Dfile.encoding=UTF-8");
 
     @Test
-    void differently_configured_jvms_produce_the_same_trace_hash() throws Exception {
+    void differently_configured_jvms_produce_the_same_trace_hash() {
         String one = simulate(ONE, "1");
         String other = simulate(OTHER, "2");
 
@@ -55,20 +55,20 @@ class DeterminismTest {
                 .orElseThrow();
     }
 
-    private static String simulate(List<String> options, String threads) throws Exception {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(options);
-        command.addAll(List.of("-Dslf4j.internal.verbosity=ERROR", "-cp", classPath(), Simulate.class.getName()));
-        command.addAll(List.of("--first", "1", "--threads", threads));
-        command.addAll(
-                List.of("--seeds", Integer.getInteger("determinism.seeds", 30).toString()));
-        command.addAll(List.of(
-                "--events", Integer.getInteger("determinism.events", 3_000).toString()));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
+    private static String simulate(List<String> options, String threads) {
+        return Launcher.java(Simulate.class)
+                .options(options)
+                .options("-Dslf4j.internal.verbosity=ERROR")
+                .classPath(classPath())
+                .arguments("--first", "1", "--threads", threads)
+                .arguments(
+                        "--seeds", Integer.getInteger("determinism.seeds", 30).toString())
+                .arguments(
+                        "--events",
+                        Integer.getInteger("determinism.events", 3_000).toString())
+                .timeout(Duration.ofDays(1)) // The properties can ask for a long run.
+                .run()
+                .assertCode(0);
     }
 
     private static String classPath() {

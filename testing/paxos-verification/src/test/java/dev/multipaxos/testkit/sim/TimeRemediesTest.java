@@ -6,11 +6,9 @@ import static dev.multipaxos.testkit.sim.GrownSimulation.lagOfLogTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +16,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.slf4j.LoggerFactory;
 
 /** Executes the remedies for clocks that are behind and for timeouts that are too short, on a grown cluster. */
 @Tag("slow")
@@ -30,22 +27,15 @@ class TimeRemediesTest {
     void clocks_that_are_behind_are_corrected(Kind kind) {
         AutomaticCluster cluster = new AutomaticCluster(kind, 1, Duration.ZERO, 1);
         List<AutomaticProcess> all = grow(cluster);
-        Logger logger = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime.loop.LogClock");
-        Level level = logger.getLevel();
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        logger.addAppender(lines);
-        logger.setLevel(Level.WARN);
-        try {
-            for (boolean restarts : List.of(false, true)) {
-                lines.list.clear();
+        for (boolean restarts : List.of(false, true)) {
+            try (Warnings warnings = new Warnings("dev.multipaxos.runtime.loop.LogClock", Level.WARN)) {
                 cluster.network.wallClockOffset = Duration.ofDays(-30);
                 if (restarts) {
                     restartAll(cluster, all);
                 }
                 assertThat(lagOfLogTime(cluster, all.get(0))).isLessThan(Duration.ofDays(-29));
-                assertThat(lines.list)
-                        .anySatisfy(line -> assertThat(line.getFormattedMessage())
+                assertThat(warnings.lines())
+                        .anySatisfy(line -> assertThat(line)
                                 .contains("but log time is already", "If the clock is wrong, correct it"));
                 long count = cluster.await(all.get(0).increment());
 
@@ -53,9 +43,6 @@ class TimeRemediesTest {
                 assertWhole(cluster, all, count);
                 assertThat(lagOfLogTime(cluster, all.get(0)).abs()).isLessThan(Duration.ofSeconds(5));
             }
-        } finally {
-            logger.setLevel(level);
-            logger.detachAppender(lines);
         }
     }
 
