@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
  * Delivery is therefore at least once: an item may be processed twice but is never lost.
  *
  * <p>Thread-safe.
+ *
+ * @deprecated This class needs {@link LockService}. Keep the queue in your own state machine instead.
  */
+@Deprecated
 public final class DistributedQueue {
 
     /**

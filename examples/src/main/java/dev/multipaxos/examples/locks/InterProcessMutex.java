@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * therefore remember the highest fencing {@link #token} that it has seen, and reject requests that carry a lower token.
  *
  * <p>This class is neither reentrant nor thread-safe, so each thread needs its own instance.
+ *
+ * @deprecated Use {@code Locks.acquire} of {@code paxos-locks}.
  */
+@Deprecated
 public final class InterProcessMutex {
     private final PaxosClient<Request, Reply> client;
     private final String name;

@@ -10,7 +10,10 @@ import java.time.Duration;
  *
  * <p>Thread-safe. As with {@link InterProcessMutex}, a former leader may not know yet that it has been replaced.
  * Therefore, pass the fencing {@link #token} to every resource that the leader changes.
+ *
+ * @deprecated Use {@code Locks.elect} of {@code paxos-locks}.
  */
+@Deprecated
 public final class LeaderLatch implements AutoCloseable {
     private final PaxosClient<Request, Reply> client;
     private final String name;

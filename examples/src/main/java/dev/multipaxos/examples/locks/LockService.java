@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Each place and each item has a number, and all these numbers come from one counter. A lock holder's number is
  * therefore higher than that of every earlier holder. A holder's fencing token combines that number with the log time.
  * Tokens therefore keep increasing even if a restore from a backup sets the counter back.
+ *
+ * @deprecated Use {@code Locks.on} of {@code paxos-locks}, which needs no state machine.
  */
+@Deprecated
 public final class LockService implements StateMachine<Request, Reply> {
 
     /**

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * effectively no timeout, because after a timeout the client would not know whether it has a place. A place that the
  * client did not know about would block all later waiters.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
+// If a request fails, the place is removed when the session ends.
+@SuppressWarnings({"deprecation", "FutureReturnValueIgnored"})
 final class Place implements AutoCloseable {
 
     /** An effectively infinite timeout. Closing the client ends its pending requests and its session. */

@@ -1,4 +1,4 @@
-/** Distributed locks, leader election and a queue. See {@code docs/guide/locks.md}. */
+/** Distributed locks, leader election and a queue. Deprecated: new programs use {@code paxos-locks}. */
 @NullMarked
 package dev.multipaxos.examples.locks;
 

@@ -14,6 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("deprecation")
 class LockServiceTest {
 
     private record At(long slot, Instant logTime, long session) implements StateMachine.Context {}

@@ -1,12 +1,10 @@
 package dev.multipaxos.examples.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.examples.locks.DistributedQueue.Item;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -26,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of {@code docs/guide/locks.md}, with three members and several clients in this process. */
+/** Runs the lock, the latch and the queue with three members and several clients in this process. */
 @Timeout(120)
-@SuppressWarnings("FutureReturnValueIgnored") // the examples in the guide also ignore these futures
+@SuppressWarnings({"deprecation", "FutureReturnValueIgnored"})
 class LocksIT {
 
     private static final Duration LONG = Duration.ofSeconds(60);
@@ -67,48 +65,24 @@ class LocksIT {
         return client;
     }
 
-    /** A resource that is protected by a lock. */
-    private static final class Printer {
-        private final List<String> pages = new ArrayList<>();
-        private long highest;
-
-        /** Rejects a caller that has lost the lock without noticing. */
-        synchronized void print(String page, long token) {
-            if (token < highest) {
-                throw new IllegalStateException("stale fencing token: " + token + " < " + highest);
-            }
-            highest = token;
-            pages.add(page);
-        }
-    }
-
     @Test
-    void the_lock_latch_and_queue_examples_work_and_a_stale_token_is_rejected() throws Exception {
-        Printer printer = new Printer();
+    void one_client_uses_a_lock_a_latch_and_a_queue_and_its_tokens_increase() throws Exception {
         PaxosClient<Request, Reply> client = client();
 
         InterProcessMutex lock = new InterProcessMutex(client, "printer");
-        if (lock.acquire(Duration.ofSeconds(30))) {
-            try {
-                printer.print("a page", lock.token());
-            } finally {
-                lock.release();
-            }
-        }
-        assertThat(printer.pages).containsExactly("a page");
+        assertThat(lock.acquire(LONG)).isTrue();
+        long token = lock.token();
+        lock.release();
 
         LeaderLatch latch = new LeaderLatch(client, "nightly job");
-        if (latch.await(Duration.ofSeconds(30))) {
-            printer.print("the nightly report", latch.token());
-        }
-        assertThat(printer.pages).hasSize(2);
+        assertThat(latch.await(LONG)).isTrue();
+        assertThat(latch.token()).isGreaterThan(token);
 
         DistributedQueue mails = new DistributedQueue(client, "mails");
         mails.put("to bob").join();
-        Item mail = mails.take(Duration.ofSeconds(30)).orElseThrow();
-        printer.print(mail.content(), latch.token());
+        DistributedQueue.Item mail = mails.take(LONG).orElseThrow();
+        assertThat(mail.content()).isEqualTo("to bob");
         mails.done(mail).join();
-        assertThatThrownBy(() -> printer.print("too late", 1)).hasMessageContaining("stale fencing token");
     }
 
     @Test
@@ -184,12 +158,13 @@ class LocksIT {
         DistributedQueue mails = new DistributedQueue(client(), "mails");
         PaxosClient<Request, Reply> ann = client();
         mails.put("to bob").join();
-        Item taken = new DistributedQueue(ann, "mails").take(LONG).orElseThrow();
+        DistributedQueue.Item taken =
+                new DistributedQueue(ann, "mails").take(LONG).orElseThrow();
         assertThat(taken.content()).isEqualTo("to bob");
         assertThat(mails.take(Duration.ofMillis(50))).isEmpty();
 
         ann.close();
-        Item again = mails.take(LONG).orElseThrow();
+        DistributedQueue.Item again = mails.take(LONG).orElseThrow();
         assertThat(again).isEqualTo(taken);
         assertThat(mails.done(again).join()).isTrue();
         assertThat(mails.done(again).join()).isFalse();

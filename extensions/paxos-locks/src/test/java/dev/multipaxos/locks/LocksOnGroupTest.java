@@ -94,6 +94,21 @@ class LocksOnGroupTest {
         }
     }
 
+    /** The protected resource of {@code docs/guide/locks.md}. */
+    private static final class Printer {
+        private final List<String> pages = new ArrayList<>();
+        private long highest;
+
+        /** Rejects a caller that has lost the lock without noticing. */
+        synchronized void print(String page, long token) {
+            if (token < highest) {
+                throw new IllegalStateException("stale fencing token: " + token + " < " + highest);
+            }
+            highest = token;
+            pages.add(page);
+        }
+    }
+
     @AfterEach
     void stop() throws Exception {
         threads.shutdownNow();
@@ -241,15 +256,19 @@ class LocksOnGroupTest {
     void one_line_adds_locks_to_any_state_machine() throws Exception {
         var group = node(new Counter(), CODEC, "node");
         List<Long> tokens = new ArrayList<>();
-        BiConsumer<String, Long> printer = (page, token) -> tokens.add(token);
+        Printer fenced = new Printer();
+        BiConsumer<String, Long> printer = fenced::print;
         Locks locks = Locks.on(group).start();
         keep(locks);
         for (int i = 0; i < 2; i++) {
             try (FencedLock lock = locks.acquire("printer")) {
                 printer.accept("a page", lock.token());
             }
+            tokens.add(fenced.highest);
         }
         assertThat(tokens.get(1)).isGreaterThan(tokens.get(0));
+        assertThatThrownBy(() -> fenced.print("too late", tokens.get(0))).hasMessageContaining("stale fencing token");
+        assertThat(fenced.pages).hasSize(2);
     }
 
     @Test
