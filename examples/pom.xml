@@ -37,7 +37,7 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-ranges</artifactId>
     </dependency>
-    <!-- Provides the linearizability checker. -->
+    <!-- For the tests, and for programs that have only examples.jar on their class path. -->
     <dependency>
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-testkit</artifactId>
@@ -97,6 +97,33 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- Scripts start the SQL shell from examples.jar. A dependency on paxos-tools would make the first run of
+             bin/kv download RocksDB and build the tool's archives, so this module compiles the shell's sources. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/../paxos-tools/src/main/java</root>
+              </compileSourceRoots>
+              <includes>
+                <include>dev/multipaxos/examples/**/*.java</include>
+                <include>dev/multipaxos/sql/shell/*.java</include>
+                <include>dev/multipaxos/tools/Sql*.java</include>
+                <include>dev/multipaxos/tools/CommandFailed.java</include>
+                <include>dev/multipaxos/tools/FileBackupKeys.java</include>
+                <include>dev/multipaxos/tools/Setting.java</include>
+                <include>dev/multipaxos/tools/TlsOptions.java</include>
+                <include>dev/multipaxos/tools/package-info.java</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import java.util.Arrays;
 import picocli.CommandLine.Command;
 
 /** The {@code paxos} command. Each subcommand is a separate class that is registered here. */
@@ -20,6 +21,7 @@ import picocli.CommandLine.Command;
             RestoreCommand.class,
             RecoverCommand.class,
             RangesCommand.class,
+            SqlCommand.class,
             InspectCommand.class,
             VerifyCommand.class,
             DumpCommand.class
@@ -43,6 +45,10 @@ public final class Paxos extends Program {
      * @param arguments the command line, as described by {@code --help}
      */
     public static void main(String[] arguments) {
-        run(new Paxos(), arguments);
+        if (arguments.length > 0 && arguments[0].equals("sql")) {
+            SqlCommand.run("paxos sql", Arrays.copyOfRange(arguments, 1, arguments.length));
+        } else {
+            run(new Paxos(), arguments);
+        }
     }
 }

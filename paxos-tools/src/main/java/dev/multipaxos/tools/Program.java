@@ -43,8 +43,8 @@ abstract class Program implements Runnable {
 
     /** Runs a program and exits the process. */
     static void run(Program program, String[] arguments) {
-        // There is deliberately no logging backend. The failure message contains all the information that the user
-        // needs.
+        // Logging is deliberately off. The failure message contains all the information that the user needs.
+        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);

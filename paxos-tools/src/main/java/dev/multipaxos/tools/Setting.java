@@ -6,8 +6,10 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A value from a command-line option or a settings file.
@@ -23,6 +25,13 @@ record Setting(String value, String place, Path directory) {
 
     static Setting ofOption(String name, String value) {
         return new Setting(value.strip(), name, Path.of(""));
+    }
+
+    /** Puts the option {@code --name} into the settings, if it was given. */
+    static void putOption(Map<String, Setting> settings, String name, @Nullable String value) {
+        if (value != null) {
+            settings.put(name, ofOption("--" + name, value));
+        }
     }
 
     /**

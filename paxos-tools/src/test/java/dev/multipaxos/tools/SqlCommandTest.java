@@ -1,10 +1,11 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the shell against a member that {@code sql serve} has started. Each test uses its own tables. */
+/** Runs the shell against a member that {@code paxos sql serve} has started. Each test uses its own tables. */
 class SqlCommandTest {
     @TempDir
     private static Path directory;
@@ -45,8 +46,9 @@ class SqlCommandTest {
                     .toArray(String[]::new);
             StringWriter text = new StringWriter();
             PrintWriter out = new PrintWriter(text);
-            Thread thread = new Thread(() -> SqlCommand.commandLine(InputStream.nullInputStream(), false, out, out)
-                    .execute(arguments));
+            Thread thread =
+                    new Thread(() -> SqlCommand.commandLine("paxos sql", InputStream.nullInputStream(), false, out, out)
+                            .execute(arguments));
             thread.start();
             await().atMost(Duration.ofSeconds(60))
                     .until(() -> !thread.isAlive() || text.toString().contains("is running"));
@@ -75,6 +77,7 @@ class SqlCommandTest {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int code = SqlCommand.commandLine(
+                        "paxos sql",
                         new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
                         isTerminal,
                         new PrintWriter(out),
@@ -87,6 +90,17 @@ class SqlCommandTest {
         Output output = run("", false, arguments);
         assertThat(output.code()).as(output.err()).isZero();
         return output.out();
+    }
+
+    @Test
+    @Tag("slow")
+    void the_paxos_command_leaves_the_arguments_and_errors_to_the_shell() {
+        Launcher.Result result = Launcher.java(Paxos.class)
+                .options(Launcher.SHORT_RUN)
+                .arguments("sql", "--client-names=app")
+                .run();
+
+        assertThat(result.assertCode(2)).contains("sql: Unknown option", "See 'paxos sql --help'");
     }
 
     @Test
@@ -242,6 +256,8 @@ class SqlCommandTest {
                 run("", false),
                 run("", false, "no-port", "SELECT 1"),
                 run("", false, server.address(), "--key", "client.key", "SELECT 1"),
+                run("", false, "serve", directory.toString(), "--client-names=app"),
+                run("", false, "export-backup", "monday.paxos", "monday.db", "--trust=ca.pem"),
                 run("", false, "serve", directory.toString(), "--members", "1=127.0.0.1:1,2=127.0.0.1:2"))) {
             assertThat(output.code()).as(output.err()).isEqualTo(2);
             assertThat(output.err()).startsWith("sql: ").containsAnyOf("--help", "host:port");

@@ -1,4 +1,4 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto.Row;
@@ -19,7 +19,7 @@ import java.io.PrintWriter;
 import java.util.List;
 
 /** Executes a user's statements and dot commands in one session, and prints the results. */
-final class Shell implements ScriptRunner.Listener, AutoCloseable {
+final class SqlShell implements ScriptRunner.Listener, AutoCloseable {
     private static final String HELP = """
             .tables [PATTERN]   list the tables and views
             .schema [PATTERN]   show the CREATE statements
@@ -34,10 +34,10 @@ final class Shell implements ScriptRunner.Listener, AutoCloseable {
     private final Session session;
     private final PrintWriter out;
     private final PrintWriter err;
-    private RowFormat format;
+    private SqlRowFormat format;
     private boolean readsFile; // whether a script is running in a session of its own
 
-    Shell(Sessions sessions, RowFormat format, PrintWriter out, PrintWriter err) {
+    SqlShell(Sessions sessions, SqlRowFormat format, PrintWriter out, PrintWriter err) {
         this.sessions = sessions;
         this.session = sessions.open();
         this.format = format;
@@ -123,8 +123,8 @@ final class Shell implements ScriptRunner.Listener, AutoCloseable {
 
     private void mode(List<String> arguments) {
         format = switch (String.join(" ", arguments)) {
-            case "table", "column", "columns", "box" -> RowFormat.TABLE;
-            case "csv" -> RowFormat.CSV;
+            case "table", "column", "columns", "box" -> SqlRowFormat.TABLE;
+            case "csv" -> SqlRowFormat.CSV;
             default -> throw SqlFailure.refused(".mode must be table or csv");
         };
     }

@@ -1,4 +1,4 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
 
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Row;
@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Prints the rows of a statement. */
-enum RowFormat {
+enum SqlRowFormat {
     /**
      * Aligned columns. The column widths are computed from the first rows only, so that a large result need not be held
      * in memory.
@@ -23,7 +23,7 @@ enum RowFormat {
         void print(Cursor rows, PrintWriter out) {
             List<List<String>> lines = new ArrayList<>();
             lines.add(rows.head().getColumnsList().stream()
-                    .map(RowFormat::visible)
+                    .map(SqlRowFormat::visible)
                     .toList());
             Row row = rows.next();
             for (long bytes = 0; row != null && bytes < MEASURED_BYTES; row = rows.next()) {
@@ -47,8 +47,9 @@ enum RowFormat {
     CSV {
         @Override
         void print(Cursor rows, PrintWriter out) {
-            out.println(
-                    rows.head().getColumnsList().stream().map(RowFormat::field).collect(Collectors.joining(",")));
+            out.println(rows.head().getColumnsList().stream()
+                    .map(SqlRowFormat::field)
+                    .collect(Collectors.joining(",")));
             for (Row row = rows.next(); row != null; row = rows.next()) {
                 out.println(row.getCellsList().stream()
                         .map(cell -> cell.getValueCase() == Cell.ValueCase.VALUE_NOT_SET ? "" : field(text(cell)))

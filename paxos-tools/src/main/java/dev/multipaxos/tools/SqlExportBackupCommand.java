@@ -1,4 +1,4 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
 
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.Restoration;
@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.concurrent.Callable;
-import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -17,14 +16,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code sql export-backup}. */
+/** {@code paxos sql export-backup}. */
 @Command(
         name = "export-backup",
         sortOptions = false,
         description = "Writes the database in a backup to a new SQLite file. It needs no running cluster.",
-        footer = {"", "Example: sql export-backup monday.paxos monday.sqlite"})
+        footer = {"", "Example: paxos sql export-backup monday.paxos monday.sqlite"})
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-final class ExportBackupCommand implements Callable<Integer> {
+final class SqlExportBackupCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "BACKUP",
@@ -49,25 +48,8 @@ final class ExportBackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    private record FileKeys(StorageKeys keys) implements BackupKeys {
-        @Override
-        public @Nullable String current() throws IOException {
-            return keys.current();
-        }
-
-        @Override
-        public @Nullable SecretKey key(String id) throws IOException {
-            return keys.key(id);
-        }
-
-        @Override
-        public String toString() {
-            return keys.toString();
-        }
-    }
-
     /** Instantiated by picocli. */
-    ExportBackupCommand() {}
+    SqlExportBackupCommand() {}
 
     @Override
     public Integer call() throws IOException {
@@ -87,7 +69,7 @@ final class ExportBackupCommand implements Callable<Integer> {
     }
 
     private Restoration open() throws IOException {
-        BackupKeys keys = keyFile == null ? null : new FileKeys(StorageKeys.file(keyFile));
+        BackupKeys keys = keyFile == null ? null : new FileBackupKeys(StorageKeys.file(keyFile), false);
         if (slot != null) {
             return keys == null
                     ? Restoration.ofBackup(backup, slot)

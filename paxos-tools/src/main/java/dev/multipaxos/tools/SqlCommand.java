@@ -1,4 +1,8 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
+
+import static dev.multipaxos.tools.CommandFailed.FAILED;
+import static dev.multipaxos.tools.CommandFailed.UNAVAILABLE;
+import static dev.multipaxos.tools.CommandFailed.USAGE;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.SqlException;
@@ -20,26 +24,32 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The command line of {@code bin/sql}. */
+/**
+ * {@code paxos sql}. It has its own command line, because its arguments are SQL and it reads standard input.
+ *
+ * <p>The module {@code examples} also compiles the classes {@code Sql*}, so they must not use RocksDB or Jackson.
+ */
 @Command(
         name = "sql",
         sortOptions = false,
         description = "A shell for the replicated SQL database. Without SQL arguments, it reads standard input.",
         synopsisSubcommandLabel = "[COMMAND]",
-        subcommands = {ServeCommand.class, ExportBackupCommand.class},
-        footer = {"", "Example: sql 127.0.0.1:7001 'SELECT count(*) FROM album'"},
+        subcommands = {SqlServeCommand.class, SqlExportBackupCommand.class},
+        footer = {"", "Example: paxos sql 127.0.0.1:7001 'SELECT count(*) FROM album'"},
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:success",
@@ -47,12 +57,8 @@ import picocli.CommandLine.Spec;
             "2:the command line is invalid",
             "3:no member responded, or the outcome is unknown"
         })
-@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields and reads the options.
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class SqlCommand implements Callable<Integer> {
-    private static final int FAILED = 1;
-    private static final int USAGE = 2;
-    private static final int UNAVAILABLE = 3;
-
     @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT,...", description = "Some or all members.")
     private @Nullable String servers;
 
@@ -65,18 +71,16 @@ public final class SqlCommand implements Callable<Integer> {
     @Mixin
     private TlsOptions tlsOptions;
 
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            scope = ScopeType.INHERIT,
-            description = "Show this help and exit.")
-    private boolean help;
-
     @Spec
     private CommandSpec spec;
 
     private final InputStream in;
     private final boolean isTerminal;
+
+    /** Instantiated by picocli. */
+    SqlCommand() {
+        this(System.in, false);
+    }
 
     private SqlCommand(InputStream in, boolean isTerminal) {
         this.in = in;
@@ -87,7 +91,9 @@ public final class SqlCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (servers == null) {
             throw new ParameterException(
-                    spec.commandLine(), "specify the members as HOST:PORT,..., or start one with: sql serve DIRECTORY");
+                    spec.commandLine(),
+                    "specify the members as HOST:PORT,..., or start one with: " + spec.qualifiedName()
+                            + " serve DIRECTORY");
         }
         if (statements != null && String.join("", statements).indexOf('\uFFFD') >= 0) {
             throw new ParameterException(
@@ -96,13 +102,13 @@ public final class SqlCommand implements Callable<Integer> {
                             + " standard input");
         }
         String[] addresses = servers.strip().split("\\s*,\\s*", -1);
-        Tls tls = tlsOptions.tls();
+        Tls tls = tls();
         PaxosClient.Builder<Request, Reply> settings =
                 PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS).servers(addresses);
         try (PaxosClient<Request, Reply> client = (tls == null ? settings : settings.tls(tls)).start();
-                Shell shell = new Shell(
+                SqlShell shell = new SqlShell(
                         new Sessions(new RemoteEndpoint(client)),
-                        csv ? RowFormat.CSV : RowFormat.TABLE,
+                        csv ? SqlRowFormat.CSV : SqlRowFormat.TABLE,
                         spec.commandLine().getOut(),
                         spec.commandLine().getErr())) {
             if (statements != null) {
@@ -117,21 +123,39 @@ public final class SqlCommand implements Callable<Integer> {
         }
     }
 
+    /** {@return the TLS settings; null for plain TCP} */
+    @Nullable
+    Tls tls() {
+        return tlsOptions.over(Map.of());
+    }
+
     /** Creates the command line. If the input is a terminal, the shell prompts, and continues after errors. */
-    static CommandLine commandLine(InputStream in, boolean isTerminal, PrintWriter out, PrintWriter err) {
-        return new CommandLine(new SqlCommand(in, isTerminal))
-                .setOut(out)
+    static CommandLine commandLine(String name, InputStream in, boolean isTerminal, PrintWriter out, PrintWriter err) {
+        CommandLine line = new CommandLine(new SqlCommand(in, isTerminal)).setCommandName(name);
+        CommandSpec export = line.getSubcommands().get("export-backup").getCommandSpec();
+        export.options().stream().filter(OptionSpec::inherited).toList().forEach(export::remove); // It needs no TLS.
+        // An annotation would clash with the option that this command inherits when Paxos lists it.
+        line.getCommandSpec()
+                .addOption(OptionSpec.builder("-h", "--help")
+                        .usageHelp(true)
+                        .scopeType(ScopeType.INHERIT)
+                        .description("Show this help and exit.")
+                        .build());
+        return line.setOut(out)
                 .setErr(err)
                 .setExpandAtFiles(false)
-                .setParameterExceptionHandler((failure, arguments) -> {
-                    String command = failure.getCommandLine().getCommandSpec().qualifiedName();
-                    err.println("sql: " + failure.getMessage() + ". See '" + command + " --help'");
-                    return USAGE;
-                })
+                .setUsageHelpWidth(100)
+                .setParameterExceptionHandler((failure, arguments) -> reportUsage(failure, failure.getCommandLine()))
                 .setExecutionExceptionHandler((failure, command, parsed) -> {
                     out.flush();
-                    return report(failure, err);
+                    return failure instanceof CommandFailed ? reportUsage(failure, command) : report(failure, err);
                 });
+    }
+
+    private static int reportUsage(Exception failure, CommandLine command) {
+        String name = command.getCommandSpec().qualifiedName();
+        command.getErr().println("sql: " + failure.getMessage() + ". See '" + name + " --help'");
+        return USAGE;
     }
 
     private static int report(Exception failure, PrintWriter err) throws Exception {
@@ -152,13 +176,14 @@ public final class SqlCommand implements Callable<Integer> {
     /**
      * Runs the command line and exits.
      *
+     * @param name the name of the command in its help
      * @param arguments the command line, as described by {@code --help}
      */
-    public static void main(String[] arguments) {
+    public static void run(String name, String[] arguments) {
         // Unlike System.out, this stream reports errors such as a full disk.
         PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(commandLine(System.in, Boolean.getBoolean("sql.terminal"), out, err)
+        System.exit(commandLine(name, System.in, Boolean.getBoolean("sql.terminal"), out, err)
                 .execute(arguments));
     }
 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.sql.shell;
+package dev.multipaxos.tools;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
@@ -11,23 +11,24 @@ import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code sql serve}. */
+/** {@code paxos sql serve}. */
 @Command(
         name = "serve",
         sortOptions = false,
         description = "Runs one member until the process is stopped. By default, the cluster has only this member.",
-        footer = {"", "Example: sql serve /var/lib/sql --node 1 --members 1=db1:7001,2=db2:7001,3=db3:7001"})
+        footer = {"", "Example: paxos sql serve /var/lib/sql --node 1 --members 1=db1:7001,2=db2:7001,3=db3:7001"})
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
-final class ServeCommand implements Callable<Integer> {
+final class SqlServeCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIRECTORY", description = "The member's data directory.")
     private Path directory;
 
@@ -51,9 +52,6 @@ final class ServeCommand implements Callable<Integer> {
             description = "A SQLite file to start from. It is ignored once the cluster has imported a file.")
     private @Nullable Path imported;
 
-    @Mixin
-    private TlsOptions tlsOptions;
-
     @Option(
             names = "--client-names",
             paramLabel = "PATTERN",
@@ -61,11 +59,14 @@ final class ServeCommand implements Callable<Integer> {
             description = "For TLS: patterns for the clients' DNS names or SPIFFE ids.")
     private String[] clientNames = {};
 
+    @ParentCommand
+    private SqlCommand sql;
+
     @Spec
     private CommandSpec spec;
 
     /** Instantiated by picocli. */
-    ServeCommand() {}
+    SqlServeCommand() {}
 
     @Override
     public Integer call() throws IOException {
@@ -74,7 +75,7 @@ final class ServeCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "specify this member's id with --node");
         }
         int id = node != null ? node : membership.members().get(0).id();
-        Tls tls = tlsOptions.tls(clientNames);
+        Tls tls = tls();
         PrintWriter out = spec.commandLine().getOut();
         BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
         NodeListener listener = new NodeListener() {
@@ -99,5 +100,21 @@ final class ServeCommand implements Callable<Integer> {
             Thread.currentThread().interrupt();
         }
         return 0;
+    }
+
+    private @Nullable Tls tls() {
+        Tls tls = sql.tls();
+        if (clientNames.length == 0) {
+            return tls;
+        } else if (tls == null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "TLS needs either --certificate, --key and --trust, or --key-store and --password-file");
+        }
+        try {
+            return tls.withClients(Stream.of(clientNames).map(String::strip).toArray(String[]::new));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
     }
 }

@@ -1,0 +1,143 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.transport.netty.Tls;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** The options for TLS. */
+final class TlsOptions {
+    private static final String CERTIFICATE = "certificate";
+    private static final String KEY = "key";
+    private static final String TRUST = "trust";
+    private static final String KEY_STORE = "key-store";
+    private static final String PASSWORD_FILE = "password-file";
+    private static final String MEMBER_NAMES = "member-names";
+
+    /** The names of these options in a settings file. */
+    static final Set<String> NAMES = Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE, MEMBER_NAMES);
+
+    @Option(
+            names = "--" + CERTIFICATE,
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "for TLS: the certificate, in PEM format")
+    private @Nullable String certificate;
+
+    @Option(
+            names = "--" + KEY,
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "for TLS: the certificate's private key, in PEM format")
+    private @Nullable String key;
+
+    @Option(
+            names = "--" + TRUST,
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "for TLS: the authorities that sign the members' certificates, in PEM format")
+    private @Nullable String trust;
+
+    @Option(
+            names = "--" + KEY_STORE,
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "for TLS, instead of the three PEM files: a PKCS#12 or JKS key store")
+    private @Nullable String keyStore;
+
+    @Option(
+            names = "--" + PASSWORD_FILE,
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "a file whose first line is the password of the key store")
+    private @Nullable String passwordFile;
+
+    @Option(
+            names = "--" + MEMBER_NAMES,
+            paramLabel = "PATTERN",
+            scope = ScopeType.INHERIT,
+            description = "for TLS: comma-separated patterns for the members' DNS names or SPIFFE ids")
+    private @Nullable List<String> memberNames;
+
+    /**
+     * {@return the TLS settings; null for plain TCP} Throws {@link CommandFailed} if a setting is invalid.
+     *
+     * @param file the contents of a settings file, which these options override
+     */
+    @Nullable
+    Tls over(Map<String, Setting> file) {
+        Map<String, Setting> settings = new HashMap<>(file);
+        // A key store or certificate on the command line replaces all TLS files that the settings file names.
+        if (keyStore != null || certificate != null) {
+            settings.keySet().removeAll(Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE));
+        }
+        Setting.putOption(settings, CERTIFICATE, certificate);
+        Setting.putOption(settings, KEY, key);
+        Setting.putOption(settings, TRUST, trust);
+        Setting.putOption(settings, KEY_STORE, keyStore);
+        Setting.putOption(settings, PASSWORD_FILE, passwordFile);
+        Setting.putOption(settings, MEMBER_NAMES, memberNames == null ? null : String.join(",", memberNames));
+        Tls files = tlsFiles(settings);
+        Setting names = settings.get(MEMBER_NAMES);
+        if (files == null || names == null) {
+            return files;
+        }
+        try {
+            return files.withMembers(names.value().strip().split("\\s*,\\s*", -1));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(CommandFailed.USAGE, names.place() + ": " + e.getMessage());
+        }
+    }
+
+    private static @Nullable Tls tlsFiles(Map<String, Setting> settings) {
+        Setting store = settings.get(KEY_STORE);
+        if (store != null) {
+            String password = password(needed(settings, PASSWORD_FILE, store));
+            return Tls.keyStore(store.existingFile(), password);
+        }
+        List<Setting> given = new ArrayList<>();
+        for (String name : List.of(CERTIFICATE, KEY, TRUST, PASSWORD_FILE, MEMBER_NAMES)) {
+            Setting setting = settings.get(name);
+            if (setting != null) {
+                given.add(setting);
+            }
+        }
+        return given.isEmpty()
+                ? null
+                : Tls.pem(
+                        needed(settings, CERTIFICATE, given.get(0)).existingFile(),
+                        needed(settings, KEY, given.get(0)).existingFile(),
+                        needed(settings, TRUST, given.get(0)).existingFile());
+    }
+
+    private static Setting needed(Map<String, Setting> settings, String name, Setting because) {
+        Setting setting = settings.get(name);
+        if (setting == null) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE,
+                    because.place() + " is given, but " + name
+                            + " is not: TLS needs --certificate, --key and --trust, or --key-store and"
+                            + " --password-file");
+        }
+        return setting;
+    }
+
+    private static String password(Setting setting) {
+        try {
+            return Files.readString(setting.path())
+                    .replace("\uFEFF", "")
+                    .lines()
+                    .findFirst()
+                    .orElse("");
+        } catch (IOException e) {
+            throw new CommandFailed(CommandFailed.USAGE, setting.place() + " cannot be read: " + CommandFailed.text(e));
+        }
+    }
+}
