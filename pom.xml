@@ -53,7 +53,7 @@
     <module>extensions/paxos-spring-boot-starter</module>
     <module>testing/compatibility</module>
     <module>examples/getting-started</module>
-    <module>examples/ledger</module>
+    <module>testing/drills</module>
     <module>examples/metadata</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>

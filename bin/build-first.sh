@@ -2,20 +2,21 @@
 program="$(basename "${BASH_SOURCE[1]}")"
 home="$(cd -P "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 java="${JAVA_HOME:+$JAVA_HOME/bin/}java"
+write_classpath=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
 
 if ! command -v "$java" > /dev/null; then
   echo "$program: java was not found: install JDK 17 or later, or set JAVA_HOME" >&2
   exit 2
 fi
 
-# build_first BUILT UNUSED MODULES ARGUMENTS...: runs Maven if the file BUILT is missing or older than a source of
-# MODULES. Paths that match UNUSED are ignored.
+# build_first BUILT UNUSED MODULE ARGUMENTS...: runs Maven for MODULE if the file BUILT is missing, or older than any
+# POM or source. Paths that match UNUSED are ignored. Maven knows which modules MODULE needs, and skips unchanged code.
 build_first() {
-  local built="$1" unused="$2" modules="$3"
+  local built="$1" unused="$2" module="$3"
   shift 3
-  # shellcheck disable=SC2086 # $modules is a list of words
-  if [ -f "$built" ] && [ -z "$(cd "$home" && find pom.xml $modules \
-    \( -name target -o -path "$unused" \) -prune -o -type f -newer "$built" -print | head -n 1)" ]; then
+  if [ -f "$built" ] && [ -z "$(cd "$home" && find pom.xml paxos-* extensions examples testing \
+    \( -name target -o -path "$unused" \) -prune -o \
+    -type f \( -name pom.xml -o -path '*/src/*' \) -newer "$built" -print | head -n 1)" ]; then
     return
   fi
   if ! command -v mvn > /dev/null; then
@@ -24,6 +25,29 @@ build_first() {
   fi
   echo "$program: building the program (about a minute, and longer if Maven must download dependencies)" >&2
   rm -f "$built" # It is written last, so it marks a complete build.
-  (cd "$home" && mvn -B -ntp -q -am -DskipTests "$@") >&2
+  (cd "$home" && mvn -B -ntp -q -Dstyle.color=never -pl "$module" -am -DskipTests "$@") >&2
   touch "$built"
+}
+
+# build_jar MODULE NAME: builds the module's self-contained jar, and sets $jar.
+build_jar() {
+  jar="$home/$1/target/$2"
+  build_first "$jar" '*/src/test' "$1" package -Dmaven.test.skip=true
+}
+
+# build_classes MODULE: compiles the module, and sets $classpath.
+build_classes() {
+  local target="$home/$1/target"
+  build_first "$target/runtime.classpath" '*/src/test' "$1" compile "$write_classpath" \
+    -Dmdep.includeScope=runtime -Dmdep.outputFile=target/runtime.classpath
+  classpath="$target/classes:$(cat "$target/runtime.classpath")"
+}
+
+# build_test_classes MODULE: compiles the module and its tests, and sets $classpath.
+build_test_classes() {
+  local target="$home/$1/target"
+  [ -d "$target/test-classes" ] || rm -f "$target/test.classpath"
+  build_first "$target/test.classpath" '*/src/test/resources' "$1" test-compile "$write_classpath" \
+    -Dmdep.includeScope=test -Dmdep.outputFile=target/test.classpath
+  classpath="$target/test-classes:$target/classes:$(cat "$target/test.classpath")"
 }

@@ -66,7 +66,7 @@
     </dependency>
     <dependency>
       <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-examples-ledger</artifactId>
+      <artifactId>paxos-drills</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>

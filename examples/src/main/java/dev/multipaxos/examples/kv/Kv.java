@@ -1,7 +1,6 @@
 package dev.multipaxos.examples.kv;
 
 import dev.multipaxos.examples.kv.demo.Demo;
-import dev.multipaxos.examples.kv.soak.Soak;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
@@ -35,7 +34,7 @@ import picocli.CommandLine.ScopeType;
             ReadCommands.Status.class,
             MembersCommands.class,
             Demo.class,
-            Soak.class
+            SoakPlaceholder.class
         })
 @SuppressWarnings("UnusedVariable") // picocli reads the options.
 public final class Kv {

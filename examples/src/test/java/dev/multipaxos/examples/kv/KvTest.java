@@ -29,6 +29,12 @@ class KvTest {
     }
 
     @Test
+    void the_soak_command_names_the_script_that_runs_it() {
+        assertThat(run("soak", "--seconds", "10")).isEqualTo(Kv.USAGE);
+        assertThat(err.toString()).contains("bin/kv soak");
+    }
+
+    @Test
     void an_unknown_command_is_a_usage_error() {
         assertThat(run("fetch", "a")).isEqualTo(Kv.USAGE);
         assertThat(err.toString()).contains("fetch");
@@ -51,9 +57,8 @@ class KvTest {
         assertThat(run("get", "a", "--timeout", "0")).isEqualTo(Kv.USAGE);
         assertThat(run("demo", "--writes", "0", "--clients", "0", "--outstanding", "0"))
                 .isEqualTo(Kv.USAGE);
-        assertThat(run("soak", "--seconds", "0")).isEqualTo(Kv.USAGE);
         assertThat(err.toString())
-                .contains("--limit 0", "--interval 1", "--timeout 0", "--seconds 0")
+                .contains("--limit 0", "--interval 1", "--timeout 0")
                 .contains("--writes 0", "--clients 0", "--outstanding 0");
     }
 

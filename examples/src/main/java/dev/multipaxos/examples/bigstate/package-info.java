@@ -1,8 +1,0 @@
-/**
- * A state that is larger than the members' memory. This example shows that snapshots are streamed, and measures the
- * cost of a snapshot transfer.
- */
-@NullMarked
-package dev.multipaxos.examples.bigstate;
-
-import org.jspecify.annotations.NullMarked;
