@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.regex.Matcher;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -261,12 +261,22 @@ class ArchitectureTest {
 
     @Test
     void the_examples_use_only_exported_packages() throws IOException {
-        Pattern internal = Pattern.compile(
-                "^import (static )?dev\\.multipaxos\\.(wire|session|runtime|(storage|transport\\.netty)(?=\\.[a-z]))\\..*",
-                Pattern.MULTILINE);
-        for (Path source : sources("examples")) {
-            assertThat(Files.readString(source)).as("%s", source).doesNotContainPattern(internal);
+        List<String> exported = new ArrayList<>();
+        Set<String> imported = new TreeSet<>();
+        for (String module : modules()) {
+            for (Path source : sources(module)) {
+                if (source.endsWith("module-info.java")) {
+                    exported.addAll(matches("exports ([\\w.]+);", source));
+                } else if (module.startsWith("examples")) {
+                    imported.addAll(matches("import (?:static )?(dev\\.multipaxos[a-z0-9.]*)\\.[A-Z*]", source));
+                }
+            }
         }
+
+        assertThat(imported)
+                .filteredOn(name -> !name.startsWith("dev.multipaxos.examples"))
+                .contains(API)
+                .isSubsetOf(exported);
     }
 
     @Test
@@ -392,9 +402,16 @@ class ArchitectureTest {
     }
 
     private static List<String> modules() throws IOException {
-        Matcher matcher =
-                Pattern.compile("<module>([^<]+)</module>").matcher(Files.readString(ROOT.resolve("pom.xml")));
-        return matcher.results().map(found -> found.group(1)).toList();
+        return matches("<module>([^<]+)</module>", ROOT.resolve("pom.xml"));
+    }
+
+    /** {@return the first group of each match in a file} */
+    private static List<String> matches(String pattern, Path file) throws IOException {
+        return Pattern.compile(pattern)
+                .matcher(Files.readString(file))
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 
     private static List<Path> sources(String module) {
