@@ -6,6 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ class ZonesGuideTest {
                         .start());
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
-            nodes.forEach(Waits::awaitFounded);
+            nodes.forEach(Cluster::awaitFounded);
             nodes.subList(0, 3).forEach(PaxosNode::close);
             PaxosNode<Lockers.Take, String> node = nodes.get(3);
             assertThat(node.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
