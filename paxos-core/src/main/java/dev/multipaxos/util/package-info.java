@@ -1,4 +1,4 @@
-/** Internal: the helpers for retries, futures and files that several modules share. */
+/** Internal: the helpers and base classes that several modules share. */
 @NullMarked
 package dev.multipaxos.util;
 

@@ -3,6 +3,7 @@ package dev.multipaxos.locks;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.wire.locks.LockReply;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -102,7 +103,7 @@ final class Acquisition {
                     pause(session.intervalNanos());
                 }
             } catch (ExecutionException e) {
-                Throwable cause = LockChannel.cause(e);
+                Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
                 if (cause instanceof PaxosException.Overloaded) {
                     channel.liveHolder(claim.name); // The queue may be full of claims that have timed out.
                 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.locks;
 
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -86,7 +87,7 @@ final class ClaimHandle {
                 LOG.warn(
                         "could not release lock '{}', which will time out instead: {}",
                         name,
-                        LockChannel.cause(failure).toString());
+                        Completions.unwrap(failure).toString());
                 removed.complete(false);
             }
         });

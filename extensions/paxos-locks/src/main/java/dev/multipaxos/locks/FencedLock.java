@@ -1,5 +1,6 @@
 package dev.multipaxos.locks;
 
+import dev.multipaxos.util.Completions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -119,7 +120,7 @@ public final class FencedLock implements AutoCloseable {
             synchronized (monitor) {
                 isRenewing = false;
                 if (failure != null) {
-                    lastFailure = "; the last attempt failed with " + LockChannel.cause(failure);
+                    lastFailure = "; the last attempt failed with " + Completions.unwrap(failure);
                 } else if (!holder.claim().equals(claim.id) || holder.token() != token) {
                     lose("the cluster no longer lists this holder");
                 } else if (isHeld()) {

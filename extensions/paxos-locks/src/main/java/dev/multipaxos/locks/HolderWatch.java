@@ -1,6 +1,7 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.Watch;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -44,7 +45,7 @@ final class HolderWatch implements Watch {
                 CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                         .execute(() -> poll(token));
             } else {
-                ended.completeExceptionally(LockChannel.cause(failure));
+                ended.completeExceptionally(Completions.unwrap(failure));
             }
         });
     }

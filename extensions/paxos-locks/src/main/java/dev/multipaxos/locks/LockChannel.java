@@ -3,13 +3,11 @@ package dev.multipaxos.locks;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -60,17 +58,12 @@ abstract class LockChannel {
 
     /** {@return whether a retry may succeed} All lock commands are safe to repeat. */
     static boolean isTransient(Throwable failure) {
-        Throwable cause = cause(failure);
+        Throwable cause = Completions.unwrap(failure);
         return cause instanceof PaxosException.Unavailable
                 || cause instanceof PaxosException.OutcomeUnknown
                 || cause instanceof PaxosException.SessionExpired
                 || cause instanceof PaxosException.Overloaded
                 || cause instanceof PaxosException.DiskFull;
-    }
-
-    static Throwable cause(Throwable failure) {
-        boolean isWrapper = failure instanceof CompletionException || failure instanceof ExecutionException;
-        return isWrapper ? Objects.requireNonNullElse(failure.getCause(), failure) : failure;
     }
 
     static LockReply checked(LockReply reply) {

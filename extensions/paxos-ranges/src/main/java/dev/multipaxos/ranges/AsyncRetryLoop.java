@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.ClientTransaction;
 import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.util.Completions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -41,7 +42,7 @@ final class AsyncRetryLoop<T extends @Nullable Object> {
                 .thenCompose(nothing -> call(attempt))
                 .handle((value, failure) -> {
                     attempt.end();
-                    return failure == null ? commit(attempt, value) : onFailure(Futures.cause(failure));
+                    return failure == null ? commit(attempt, value) : onFailure(Completions.unwrap(failure));
                 })
                 .thenCompose(outcome -> outcome);
     }

@@ -7,13 +7,13 @@ import dev.multipaxos.ranges.RangesBackup.Progress;
 import dev.multipaxos.ranges.RangesBackup.Stage;
 import dev.multipaxos.ranges.backup.BackupWriter;
 import dev.multipaxos.ranges.client.BackupPins;
-import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Page;
 import dev.multipaxos.ranges.proto.BackupProto.Chunk;
 import dev.multipaxos.ranges.proto.BackupProto.KeyValue;
 import dev.multipaxos.ranges.proto.BackupProto.Section;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -137,7 +137,7 @@ final class BackupTask implements AutoCloseable {
 
     private CompletableFuture<Page> read(Span keys, int limit, int attempts) {
         return pins.view().read(keys, limit).exceptionallyCompose(failure -> {
-            Throwable cause = Futures.cause(failure);
+            Throwable cause = Completions.unwrap(failure);
             if (cause instanceof RangesException.TooOld) {
                 return failedFuture(new RangesException.TooOld("the backup failed because the old versions of " + keys
                         + " were discarded. More data was overwritten than the range can keep, the range was merged,"

@@ -1,10 +1,8 @@
 package dev.multipaxos.ranges;
 
-import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.GuardedFuture;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A future that is handed to the application. Its dependent stages run on the client's threads, where waiting for
  * another result would deadlock the client. Such a wait therefore fails at once.
  */
-final class CallbackFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+final class CallbackFuture<T extends @Nullable Object> extends GuardedFuture<T> {
 
     private static final ThreadLocal<Boolean> IS_IN_CALLBACK = ThreadLocal.withInitial(() -> false);
 
@@ -24,7 +22,7 @@ final class CallbackFuture<T extends @Nullable Object> extends CompletableFuture
     }
 
     void finish(T result, @Nullable Throwable failure) {
-        asCallback(() -> failure == null ? complete(result) : completeExceptionally(Futures.cause(failure)));
+        asCallback(() -> failure == null ? complete(result) : completeExceptionally(Completions.unwrap(failure)));
     }
 
     /** Runs application code that must not block. */
@@ -45,32 +43,13 @@ final class CallbackFuture<T extends @Nullable Object> extends CompletableFuture
         }
     }
 
-    private void checkMayWait() {
-        if (!isDone()) {
-            checkMayBlock();
-        }
+    @Override
+    protected void checkMayWait() {
+        checkMayBlock();
     }
 
     @Override
     public <U extends @Nullable Object> CompletableFuture<U> newIncompleteFuture() {
         return new CallbackFuture<>();
-    }
-
-    @Override
-    public T join() {
-        checkMayWait();
-        return super.join();
-    }
-
-    @Override
-    public T get() throws InterruptedException, ExecutionException {
-        checkMayWait();
-        return super.get();
-    }
-
-    @Override
-    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        checkMayWait();
-        return super.get(timeout, unit);
     }
 }

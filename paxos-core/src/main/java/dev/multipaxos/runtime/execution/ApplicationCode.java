@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.util.GuardedFuture;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ public final class ApplicationCode {
             "dev.multipaxos.wire.",
             "dev.multipaxos.storage.",
             "dev.multipaxos.transport.",
+            "dev.multipaxos.util.Forwarding",
             "io.netty.");
 
     private ApplicationCode() {}
@@ -33,7 +35,7 @@ public final class ApplicationCode {
     public static @Nullable StackTraceElement where(Thread thread) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             String type = frame.getClassName();
-            if (type.equals(CallFuture.class.getName()) || JDK.stream().anyMatch(type::startsWith)) {
+            if (type.equals(GuardedFuture.class.getName()) || JDK.stream().anyMatch(type::startsWith)) {
                 continue; // this frame counts as part of the code that called it
             }
             return LIBRARY.stream().anyMatch(type::startsWith) ? null : frame;

@@ -1,10 +1,8 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.util.GuardedFuture;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The future that a call returns to the application. Stages that are chained to the future also have this type. Waiting
@@ -13,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the result type
  */
-public final class CallFuture<T> extends CompletableFuture<T> {
+public final class CallFuture<T> extends GuardedFuture<T> {
 
     private final BooleanSupplier endsHere;
 
@@ -32,26 +30,8 @@ public final class CallFuture<T> extends CompletableFuture<T> {
     }
 
     @Override
-    public @Nullable T join() {
-        checkWait();
-        return super.join();
-    }
-
-    @Override
-    public @Nullable T get() throws InterruptedException, ExecutionException {
-        checkWait();
-        return super.get();
-    }
-
-    @Override
-    public @Nullable T get(long timeout, TimeUnit unit)
-            throws InterruptedException, ExecutionException, java.util.concurrent.TimeoutException {
-        checkWait();
-        return super.get(timeout, unit);
-    }
-
-    private void checkWait() {
-        if (!isDone() && endsHere.getAsBoolean()) {
+    protected void checkMayWait() {
+        if (endsHere.getAsBoolean()) {
             throw new IllegalStateException("this call to a node would never complete: it is awaited on "
                     + Thread.currentThread().getName()
                     + ", the thread that must complete it. Chain the next step (thenCompose, thenAccept), or"

@@ -4,6 +4,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.Completions;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -95,7 +96,7 @@ final class ResponseEncoder<R> {
             try {
                 return encoded.join();
             } catch (CompletionException failure) {
-                throw failure.getCause() == null ? failure : failure.getCause();
+                throw Completions.unwrap(failure);
             }
         }
     }

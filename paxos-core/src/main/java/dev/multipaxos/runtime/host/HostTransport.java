@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
-import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.ForwardingTransport;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
@@ -13,30 +13,28 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.PeerCodec;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The transport that all groups of a host share. The node of the catalog uses this transport as a standalone node
  * would: that node performs handshakes, admits peers and opens connections. Host heartbeats and the frames of other
  * groups are filtered out of the incoming traffic and passed to the host's event loop.
  */
-final class HostTransport implements Transport {
+final class HostTransport extends ForwardingTransport {
 
     private static final int FRAME_OVERHEAD_BYTES = 64;
 
-    private final Transport transport;
     private final Mailbox<HostLoop> mailbox;
     private boolean needsFlush; // Whether a sent frame is still waiting for a flush. Owned by the loop.
     private volatile boolean isStarted;
 
     HostTransport(Transport transport, Mailbox<HostLoop> mailbox) {
-        this.transport = transport;
+        super(transport);
         this.mailbox = mailbox;
     }
 
     @Override
     public int start(String bind, int frameBytesMax, Receiver catalog) throws IOException {
-        int port = transport.start(bind, frameBytesMax, new Router(catalog));
+        int port = super.start(bind, frameBytesMax, new Router(catalog));
         isStarted = true;
         return port;
     }
@@ -44,13 +42,13 @@ final class HostTransport implements Transport {
     @Override
     public boolean send(int host, Bytes head, Bytes body) {
         needsFlush = true;
-        return transport.send(host, head, body);
+        return super.send(host, head, body);
     }
 
     @Override
     public boolean sendToClient(long connection, Bytes head, Bytes body) {
         needsFlush = true;
-        return transport.sendToClient(connection, head, body);
+        return super.sendToClient(connection, head, body);
     }
 
     /** Has no effect, because the loop flushes once for all groups. */
@@ -60,7 +58,7 @@ final class HostTransport implements Transport {
     void push() {
         if (needsFlush) {
             needsFlush = false;
-            transport.flush();
+            super.flush();
         }
     }
 
@@ -69,53 +67,8 @@ final class HostTransport implements Transport {
     public void close() {
         if (isStarted) {
             isStarted = false;
-            transport.close();
+            super.close();
         }
-    }
-
-    @Override
-    public void check() throws IOException {
-        transport.check();
-    }
-
-    @Override
-    public void connect(int host, String address) {
-        transport.connect(host, address);
-    }
-
-    @Override
-    public void disconnect(int host) {
-        transport.disconnect(host);
-    }
-
-    @Override
-    public void ask(String address, Bytes hello, Bytes request, Answer answer) {
-        transport.ask(address, hello, request, answer);
-    }
-
-    @Override
-    public boolean sendBulk(int host, Bytes head, Bytes body) {
-        return transport.sendBulk(host, head, body);
-    }
-
-    @Override
-    public void closeClient(long connection) {
-        transport.closeClient(connection);
-    }
-
-    @Override
-    public int certifiedNode() throws IOException {
-        return transport.certifiedNode();
-    }
-
-    @Override
-    public CertificateStatus certificateStatus() {
-        return transport.certificateStatus();
-    }
-
-    @Override
-    public @Nullable Host host() {
-        return transport.host();
     }
 
     private final class Router implements Receiver {

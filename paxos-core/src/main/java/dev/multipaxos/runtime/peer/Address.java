@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.util.AddressParts;
 import java.util.Locale;
 import java.util.Set;
 
@@ -17,13 +18,12 @@ public final class Address {
      */
     public static String plain(String text) {
         String lower = text.strip().toLowerCase(Locale.ROOT);
-        int colon = lower.lastIndexOf(':');
-        if (colon < 0) {
+        AddressParts parts = AddressParts.split(lower);
+        if (parts == null) {
             return lower;
         }
-        String host = lower.substring(0, colon);
-        String port = lower.substring(colon + 1).replaceFirst("^0+(?=[0-9])", "");
-        return (LOOPBACK_NAMES.contains(host) ? LOOPBACK : host) + ":" + port;
+        String port = parts.port().replaceFirst("^0+(?=[0-9])", "");
+        return (LOOPBACK_NAMES.contains(parts.host()) ? LOOPBACK : parts.host()) + ":" + port;
     }
 
     /** {@return whether the host is written as a loopback address} Names are not resolved. */
@@ -53,15 +53,14 @@ public final class Address {
         if (path >= 0) {
             return named + "must look like host:port: leave out " + text.substring(path);
         }
-        int colon = text.lastIndexOf(':');
-        if (colon < 1 || !text.substring(colon + 1).matches("[0-9]{1,5}")) {
+        AddressParts parts = AddressParts.split(text);
+        if (parts == null || parts.host().isEmpty() || parts.portNumber() < 0) {
             return named + "must look like host:port";
         }
-        if (text.indexOf(':') < colon && !text.matches("\\[[^\\[\\]]*]:[0-9]+")) {
-            return named + "has an IPv6 address without brackets: write [" + text.substring(0, colon) + "]"
-                    + text.substring(colon);
+        if (parts.host().contains(":") && !parts.host().matches("\\[[^\\[\\]]*]")) {
+            return named + "has an IPv6 address without brackets: write [" + parts.host() + "]:" + parts.port();
         }
-        if (Integer.parseInt(text.substring(colon + 1)) > 65_535) {
+        if (parts.portNumber() > AddressParts.PORT_MAX) {
             return "the port of '" + text + "' must be at most 65535";
         }
         return "";
@@ -87,8 +86,7 @@ public final class Address {
 
     /** Unusual Unicode spaces count as invisible. Ordinary whitespace is reported separately. */
     private static boolean isInvisible(int character) {
-        return Character.getType(character) == Character.FORMAT
-                || (Character.isSpaceChar(character) && character != ' ')
+        return AddressParts.isInvisible(character)
                 || (Character.isISOControl(character) && !Character.isWhitespace(character));
     }
 

@@ -12,6 +12,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.ForwardingTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -113,7 +114,7 @@ class NodeShutdownTest {
     }
 
     /** A third-party transport that throws from either {@code connect} or {@code close}. */
-    private static final class Faulty extends PassingTransport {
+    private static final class Faulty extends ForwardingTransport {
         private final boolean canConnect;
 
         Faulty(boolean canConnect) {

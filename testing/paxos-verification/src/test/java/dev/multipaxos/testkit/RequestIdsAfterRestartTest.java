@@ -8,6 +8,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.ForwardingTransport;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 class RequestIdsAfterRestartTest {
 
     /** Records the ids of a node's requests to its peers, across restarts. */
-    private static final class RequestIdRecorder extends PassingTransport {
+    private static final class RequestIdRecorder extends ForwardingTransport {
         private final Queue<String> requestIds;
 
         RequestIdRecorder(Transport delegate, Queue<String> requestIds) {

@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.util.Completions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -142,10 +143,10 @@ public final class Caller {
                 : callRetryingOverload(request, call, retryBackoff()).handle((response, failure) -> {
                     if (failure == null) {
                         return accept(response);
-                    } else if (Futures.cause(failure) instanceof PaxosException.NotHere) {
+                    } else if (Completions.unwrap(failure) instanceof PaxosException.NotHere) {
                         return NO_GROUP;
                     }
-                    throw new CompletionException(Futures.cause(failure));
+                    throw new CompletionException(Completions.unwrap(failure));
                 });
     }
 
@@ -155,7 +156,7 @@ public final class Caller {
     private static CompletableFuture<Response> callRetryingOverload(
             Request request, Function<Request, CompletableFuture<Response>> call, RetryBackoff retryBackoff) {
         return call.apply(request)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.Overloaded
+                .exceptionallyCompose(failure -> Completions.unwrap(failure) instanceof PaxosException.Overloaded
                                 && !retryBackoff.isExpired()
                         ? retryBackoff.pause().thenCompose(paused -> callRetryingOverload(request, call, retryBackoff))
                         : failedFuture(failure));
@@ -170,7 +171,7 @@ public final class Caller {
         return callRetryingOverload(request, call, retryBackoff)
                 .thenApply(this::accept)
                 .exceptionallyCompose(failure -> {
-                    if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
+                    if (!(Completions.unwrap(failure) instanceof PaxosException.NotHere)) {
                         return failedFuture(failure);
                     }
                     return retryBackoff

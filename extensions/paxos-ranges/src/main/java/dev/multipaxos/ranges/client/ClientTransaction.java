@@ -10,6 +10,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,7 @@ public final class ClientTransaction {
      */
     public CompletableFuture<Boolean> commit() {
         return attempt.operations().thenCompose(this::send).exceptionallyCompose(failure -> {
-            if (!(Futures.cause(failure) instanceof CheckFailedException)) {
+            if (!(Completions.unwrap(failure) instanceof CheckFailedException)) {
                 return failedFuture(failure);
             }
             // A failed require or add may be the result of inconsistent reads. Commit without the writes to find out,
@@ -129,7 +130,7 @@ public final class ClientTransaction {
                 .time
                 .awaitPast(newest, client.caller.retryBackoff())
                 .exceptionally(failure -> {
-                    Throwable cause = Futures.cause(failure);
+                    Throwable cause = Completions.unwrap(failure);
                     throw committedAt == 0
                             ? new CompletionException(cause)
                             : new PaxosException.OutcomeUnknown(

@@ -19,6 +19,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Update;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Parts;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -216,7 +217,7 @@ final class Commit {
         return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))
                 .whenComplete((decided, failure) -> {
                     if (failure != null
-                            && Futures.cause(failure) instanceof PaxosException known
+                            && Completions.unwrap(failure) instanceof PaxosException known
                             && !known.mayHaveBeenApplied()) {
                         client.finishLater(abort(prepared, decide.getTransaction()));
                     }
@@ -277,7 +278,7 @@ final class Commit {
      * exception never reports an unknown outcome, so the caller knows that nothing was written.
      */
     static RuntimeException notCommitted(Throwable failure) {
-        Throwable cause = Futures.cause(failure);
+        Throwable cause = Completions.unwrap(failure);
         return cause instanceof PaxosException known && known.mayHaveBeenApplied()
                 ? new PaxosException.Unavailable(
                         "nothing was written because a range did not respond: " + known.getMessage())

@@ -3,10 +3,10 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.util.Completions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,12 +22,6 @@ public final class Futures {
 
     public static CompletableFuture<Void> done() {
         return CompletableFuture.allOf();
-    }
-
-    /** {@return the exception that a future failed with, unwrapped} */
-    public static Throwable cause(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
     /** {@return the results of all futures, once all have completed} */
@@ -54,7 +48,7 @@ public final class Futures {
     /** Logs the failure of background work that no caller waits for and that is retried later. */
     public static void logFailure(CompletableFuture<?> work) {
         var unused = work.exceptionally(failure -> {
-            Throwable cause = cause(failure);
+            Throwable cause = Completions.unwrap(failure);
             if (cause instanceof PaxosException) {
                 LOG.debug("a background task failed and will be retried: {}", cause.toString());
             } else {

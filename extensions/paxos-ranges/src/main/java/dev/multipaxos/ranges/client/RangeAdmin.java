@@ -16,6 +16,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +140,10 @@ public final class RangeAdmin {
             boolean isRecorded) {
         return command.get()
                 .exceptionallyCompose(failure -> failedFuture(
-                        isRecorded ? outcomeUnknown(key, Futures.cause(failure).getMessage()) : failure))
+                        isRecorded
+                                ? outcomeUnknown(
+                                        key, Completions.unwrap(failure).getMessage())
+                                : failure))
                 .thenCompose(response -> {
                     if (response.getStatus() == Status.DONE) {
                         return Futures.done();

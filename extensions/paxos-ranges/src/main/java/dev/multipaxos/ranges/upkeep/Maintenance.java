@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
@@ -75,7 +76,7 @@ public final class Maintenance {
         return caller.groups()
                 .read(GroupNames.DIRECTORY, Groups.Reach.LEADER, request)
                 .thenAccept(there -> {})
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.NotHere
+                .exceptionallyCompose(failure -> Completions.unwrap(failure) instanceof PaxosException.NotHere
                         ? createInitialGroups()
                         : failedFuture(failure));
     }

@@ -2,6 +2,7 @@ package dev.multipaxos.ranges.upkeep;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.util.Completions;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -30,14 +31,14 @@ final class RetriedTask {
                 failures = count;
                 // A single failure is normal during an election or restart. Repeated failures are logged when their
                 // count reaches 2, 4, 8 and so on.
-                if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
-                    LOG.warn("{} failed and will be retried", what, Futures.cause(failure));
+                if (failure != null && !(Completions.unwrap(failure) instanceof PaxosException) && count == 1) {
+                    LOG.warn("{} failed and will be retried", what, Completions.unwrap(failure));
                 } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {
                     LOG.warn(
                             "{} failed {} times in a row and will be retried: {}",
                             what,
                             count,
-                            Futures.cause(failure).getMessage());
+                            Completions.unwrap(failure).getMessage());
                 }
             });
         }

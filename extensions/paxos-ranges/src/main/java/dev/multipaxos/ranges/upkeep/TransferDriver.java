@@ -18,6 +18,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,7 @@ final class TransferDriver {
      * that could free capacity.
      */
     private CompletableFuture<Void> cancelIfRefused(Throwable failure) {
-        if (!(Futures.cause(failure) instanceof PaxosException.NotExecuted refusal)) {
+        if (!(Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal)) {
             return failedFuture(failure);
         }
         LOG.warn("range {} cannot split: {}", transfer.getFrom(), refusal.getMessage());

@@ -1,6 +1,6 @@
 package dev.multipaxos.sql.effects;
 
-import java.io.File;
+import dev.multipaxos.sql.store.WalFile;
 import java.nio.file.Path;
 import java.sql.SQLException;
 
@@ -20,7 +20,7 @@ public record DatabaseSize(Workspace workspace, Path file) {
 
     /** {@return the size of SQLite's write-ahead log, which takes the changed pages that do not fit into the cache} */
     public long walBytes() {
-        return new File(file + "-wal").length();
+        return WalFile.bytes(file);
     }
 
     private long pragma(String name) throws SQLException {

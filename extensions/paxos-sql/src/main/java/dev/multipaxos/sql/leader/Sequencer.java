@@ -5,7 +5,7 @@ import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
 import dev.multipaxos.sql.session.Endpoint;
-import dev.multipaxos.sql.store.Threads;
+import dev.multipaxos.util.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;

@@ -11,7 +11,7 @@ import dev.multipaxos.sql.store.IncrementalVacuum;
 import dev.multipaxos.sql.store.PageUsage;
 import dev.multipaxos.sql.store.RebuildPolicy;
 import dev.multipaxos.sql.store.Supervisor;
-import dev.multipaxos.sql.store.Threads;
+import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

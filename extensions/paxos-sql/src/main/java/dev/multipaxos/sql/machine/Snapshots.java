@@ -90,7 +90,7 @@ final class Snapshots {
     }
 
     private static void checkSpace(DatabaseFiles files, long neededBytes) throws IOException {
-        long freeBytes = files.directory().toFile().getUsableSpace();
+        long freeBytes = files.usableBytes();
         if (freeBytes < neededBytes) {
             throw new IOException("the disk of " + files.directory() + " has " + freeBytes + " bytes free, which is too"
                     + " little for a snapshot: that takes up to twice the size of the database. Free disk space, or"

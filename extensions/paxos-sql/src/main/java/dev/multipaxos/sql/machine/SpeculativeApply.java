@@ -6,7 +6,7 @@ import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.store.CrashPoints;
-import dev.multipaxos.sql.store.Threads;
+import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.concurrent.CancellationException;

@@ -18,7 +18,7 @@ import dev.multipaxos.sql.session.RemoteChannel;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.store.Readers;
-import dev.multipaxos.sql.store.Threads;
+import dev.multipaxos.util.Threads;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;

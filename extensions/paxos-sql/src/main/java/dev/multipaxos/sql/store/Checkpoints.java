@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.store;
 
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.file.Path;

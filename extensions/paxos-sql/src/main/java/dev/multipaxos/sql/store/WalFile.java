@@ -20,7 +20,7 @@ public final class WalFile {
     }
 
     /** {@return the size of the file, which includes pages of transactions that were rolled back} */
-    static long bytes(Path database) {
+    public static long bytes(Path database) {
         return of(database).toFile().length();
     }
 

@@ -8,14 +8,15 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.IsolatedTransport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Exports the database that a backup contains. This class restores the backup into a temporary cluster of one member,
@@ -49,18 +50,14 @@ public final class BackupExporter {
                 member.exportDatabase(file);
             }
         } catch (PaxosException | CompletionException e) {
-            Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
+            Throwable cause = Completions.unwrap(e);
             throw new IOException(
                     "the backup cannot be replayed. Check that it is the backup of a SQL database. If the cluster"
                             + " had its own limits and group, pass them to SqlDatabase.exportBackup: "
                             + cause.getMessage(),
                     cause);
         } finally {
-            try (Stream<Path> all = Files.walk(directory)) {
-                for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(path);
-                }
-            }
+            Directories.delete(directory);
         }
     }
 }

@@ -1,18 +1,22 @@
 package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import org.jspecify.annotations.Nullable;
+import dev.multipaxos.util.ForwardingStorage;
 
 /**
  * The host's storage, as it is presented to the node that runs the catalog. The storage's identity, trimming and
  * snapshots work as they do for a standalone node.
  */
-record CatalogStorage(SharedJournal journal, DurableStorage storage) implements DurableStorage {
+final class CatalogStorage extends ForwardingStorage {
+    private final SharedJournal journal;
+
+    CatalogStorage(SharedJournal journal, DurableStorage storage) {
+        super(storage);
+        this.journal = journal;
+    }
 
     @Override
     public Identity open(int node, Bytes bootstrapRecord) throws StorageException {
@@ -45,9 +49,21 @@ record CatalogStorage(SharedJournal journal, DurableStorage storage) implements 
     @Override
     public void idle() {}
 
+    /** Returns false, because the host decides which thread writes the shared journal. */
+    @Override
+    public boolean takesTwoThreads() {
+        return false;
+    }
+
+    /** Reports no limit, because the shared journal measures the space for all groups. */
+    @Override
+    public long appendableBytes() {
+        return Long.MAX_VALUE;
+    }
+
     @Override
     public void watch(DamageListener catalog) {
-        storage.watch(new DamageListener() {
+        super.watch(new DamageListener() {
             @Override
             public void journalDamaged(String where, long upTo) {
                 journal.damaged(upTo);
@@ -66,87 +82,7 @@ record CatalogStorage(SharedJournal journal, DurableStorage storage) implements 
     }
 
     @Override
-    public @Nullable Bytes foundingRecord() throws StorageException {
-        return storage.foundingRecord();
-    }
-
-    @Override
-    public int node() throws StorageException {
-        return storage.node();
-    }
-
-    @Override
-    public void foundAnew(Bytes bootstrapRecord) throws StorageException {
-        storage.foundAnew(bootstrapRecord);
-    }
-
-    @Override
-    public void require(Bytes few) throws StorageException {
-        storage.require(few);
-    }
-
-    @Override
-    public Bytes required() throws StorageException {
-        return storage.required();
-    }
-
-    @Override
-    public long durablePosition() {
-        return storage.durablePosition();
-    }
-
-    @Override
-    public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
-        storage.trim(group, upTo, restatedFrom, keepBytes);
-    }
-
-    @Override
-    public long trimmedUpTo(int group) {
-        return storage.trimmedUpTo(group);
-    }
-
-    @Override
-    public DiskSpace space() {
-        return storage.space();
-    }
-
-    @Override
-    public boolean readsPastCache() {
-        return storage.readsPastCache();
-    }
-
-    @Override
-    public EncryptionStatus encryption() {
-        return storage.encryption();
-    }
-
-    @Override
-    public void reloadKeys() throws StorageException {
-        storage.reloadKeys();
-    }
-
-    @Override
     public long rollJournal() throws StorageException {
         return journal.roll();
-    }
-
-    @Override
-    public void reencryptSnapshots() throws StorageException {
-        storage.reencryptSnapshots();
-    }
-
-    @Override
-    public SnapshotStore snapshots() {
-        return storage.snapshots();
-    }
-
-    @Override
-    public void close() {
-        storage.close();
-    }
-
-    @Override
-    public String toString() {
-        return storage.toString();
     }
 }

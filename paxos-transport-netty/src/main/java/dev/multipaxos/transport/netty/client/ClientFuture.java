@@ -1,11 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.GuardedFuture;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The future of a client call, and of the stages chained to it. The client's event loop reads the responses, so it
@@ -14,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the result type
  */
-public class ClientFuture<T> extends CompletableFuture<T> {
+public class ClientFuture<T> extends GuardedFuture<T> {
 
     private final EventLoop loop;
 
@@ -28,26 +25,8 @@ public class ClientFuture<T> extends CompletableFuture<T> {
     }
 
     @Override
-    public @Nullable T join() {
-        checkWait();
-        return super.join();
-    }
-
-    @Override
-    public @Nullable T get() throws InterruptedException, ExecutionException {
-        checkWait();
-        return super.get();
-    }
-
-    @Override
-    public @Nullable T get(long timeout, TimeUnit unit)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        checkWait();
-        return super.get(timeout, unit);
-    }
-
-    private void checkWait() {
-        if (!isDone() && loop.inEventLoop()) {
+    protected void checkMayWait() {
+        if (loop.inEventLoop()) {
             throw new IllegalStateException(
                     "waiting for a client call on " + Thread.currentThread().getName()
                             + " would never end, because that thread reads the response. Chain the next step"

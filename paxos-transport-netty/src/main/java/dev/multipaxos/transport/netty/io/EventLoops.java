@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -23,6 +24,7 @@ import io.netty.util.concurrent.FastThreadLocalThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
@@ -204,21 +206,25 @@ public final class EventLoops implements AutoCloseable {
     public void close() {
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
         group.terminationFuture().awaitUninterruptibly();
-        started.forEach(EventLoops::join); // The threads of a terminated group may still be exiting.
+        started.forEach(Threads::join); // The threads of a terminated group may still be exiting.
     }
 
-    /** Waits uninterruptibly for a thread that is about to terminate, and preserves the interrupt status. */
-    public static void join(Thread ending) {
+    /** {@return whether an executor terminates in time} An interrupt does not end the wait, and is preserved. */
+    public static boolean awaitTermination(ExecutorService executor, long timeoutSeconds) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
         boolean interrupted = false;
-        while (ending.isAlive()) {
-            try {
-                ending.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
+        try {
+            while (true) {
+                try {
+                    return executor.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
             }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

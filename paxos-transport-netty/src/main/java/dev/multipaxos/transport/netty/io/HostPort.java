@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.wire.PeerText;
 import io.netty.util.NetUtil;
 import java.util.Locale;
@@ -21,11 +22,11 @@ public record HostPort(String host, int port) {
      */
     public static HostPort parse(String given) {
         String text = given.strip();
-        int colon = text.lastIndexOf(':');
-        if (colon < 0) {
+        AddressParts parts = AddressParts.split(text);
+        if (parts == null) {
             throw malformed(text, "has no port");
         }
-        String host = text.substring(0, colon);
+        String host = parts.host();
         if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
             if (!NetUtil.isValidIpV6Address(host)) {
@@ -34,7 +35,7 @@ public record HostPort(String host, int port) {
         } else if (host.indexOf(':') >= 0) {
             throw malformed(text, "has an IPv6 address without brackets, or two ports");
         }
-        int unseen = host.chars().filter(HostPort::isUnseen).findFirst().orElse(0);
+        int unseen = host.chars().filter(AddressParts::isInvisible).findFirst().orElse(0);
         if (unseen != 0) { // such as the byte-order mark of a file
             throw malformed(text, String.format(Locale.ROOT, "has an invisible character, U+%04X", unseen));
         }
@@ -43,20 +44,14 @@ public record HostPort(String host, int port) {
                         .anyMatch(c -> c == ' ' || Character.isISOControl(c) || c == '/' || c == '[' || c == ']')) {
             throw malformed(text, "has no valid host");
         }
-        String digits = text.substring(colon + 1);
-        if (digits.isEmpty() || digits.length() > 5 || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
+        int port = parts.portNumber();
+        if (port < 0) {
             throw malformed(text, "has no valid port");
         }
-        int port = Integer.parseInt(digits);
-        if (port > 65_535) {
+        if (port > AddressParts.PORT_MAX) {
             throw malformed(text, "has a port above 65535");
         }
         return new HostPort(lowerCase(host), port);
-    }
-
-    private static boolean isUnseen(int character) {
-        return Character.getType(character) == Character.FORMAT
-                || (Character.isSpaceChar(character) && character != ' ');
     }
 
     /** Converts the host to lower case, except for an IPv6 zone, which is the name of a network interface. */

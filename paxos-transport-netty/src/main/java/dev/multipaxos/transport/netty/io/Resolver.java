@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.Threads;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -81,27 +82,11 @@ public final class Resolver implements AutoCloseable {
     @Override
     public void close() {
         lookups.shutdownNow();
-        boolean interrupted = false;
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LAST_LOOKUP_SECONDS_MAX);
-        while (true) {
-            try {
-                Thread last = worker;
-                if (lookups.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    if (last != null) {
-                        EventLoops.join(last); // a terminated executor's thread may still be exiting
-                    }
-                } else {
-                    LOG.warn(
-                            "a name lookup is still blocked after {} s; abandoning its thread",
-                            LAST_LOOKUP_SECONDS_MAX);
-                }
-                break;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        Thread last = worker;
+        if (!EventLoops.awaitTermination(lookups, LAST_LOOKUP_SECONDS_MAX)) {
+            LOG.warn("a name lookup is still blocked after {} s; abandoning its thread", LAST_LOOKUP_SECONDS_MAX);
+        } else if (last != null) {
+            Threads.join(last); // a terminated executor's thread may still be exiting
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.tls;
 
 import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.util.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -57,24 +58,10 @@ public final class TlsThreads implements Executor, AutoCloseable {
     @Override
     public void close() {
         work.shutdownNow();
-        boolean interrupted = false;
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_SECONDS_MAX);
-        while (true) {
-            try {
-                if (work.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    started.forEach(EventLoops::join); // a terminated executor's threads may still be exiting
-                } else {
-                    LOG.warn(
-                            "a certificate file is still being read after {} s; abandoning its thread",
-                            CLOSE_SECONDS_MAX);
-                }
-                break;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        if (EventLoops.awaitTermination(work, CLOSE_SECONDS_MAX)) {
+            started.forEach(Threads::join); // a terminated executor's threads may still be exiting
+        } else {
+            LOG.warn("a certificate file is still being read after {} s; abandoning its thread", CLOSE_SECONDS_MAX);
         }
     }
 }

@@ -7,6 +7,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.util.ForwardingStorage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -44,6 +45,11 @@ class BrokenSnapshotsTest {
         @Override
         public @Nullable Reader open(Id id) throws StorageException {
             return under.open(id);
+        }
+
+        @Override
+        public void remove(int group) throws StorageException {
+            under.remove(group);
         }
     }
 
@@ -97,7 +103,7 @@ class BrokenSnapshotsTest {
         }
 
         private static DurableStorage storage(MemoryStorage disk, UnaryOperator<SnapshotStore> broken) {
-            return new BrokenStoragesTest.Passing(disk) {
+            return new ForwardingStorage(disk) {
                 @Override
                 public SnapshotStore snapshots() {
                     return broken.apply(super.snapshots());

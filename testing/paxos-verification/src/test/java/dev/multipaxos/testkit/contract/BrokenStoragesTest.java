@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.util.ForwardingStorage;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Function;
@@ -17,73 +17,6 @@ import org.junit.jupiter.api.Test;
  * implementation has one bug.
  */
 class BrokenStoragesTest {
-
-    /** Delegates all calls to an in-memory storage. */
-    static class Passing implements DurableStorage {
-        final MemoryStorage under;
-
-        Passing(MemoryStorage under) {
-            this.under = under;
-        }
-
-        @Override
-        public Identity open(int node, Bytes foundingRecord) throws StorageException {
-            return under.open(node, foundingRecord);
-        }
-
-        @Override
-        public void replay(RecordVisitor visitor) throws StorageException {
-            under.replay(visitor);
-        }
-
-        @Override
-        public void append(
-                int group, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
-                throws StorageException {
-            under.append(group, kind, slotFrom, slotTo, round, node, head, body);
-        }
-
-        @Override
-        public void sync() throws StorageException {
-            under.sync();
-        }
-
-        @Override
-        public void idle() throws StorageException {
-            under.idle();
-        }
-
-        @Override
-        public long durablePosition() {
-            return under.durablePosition();
-        }
-
-        @Override
-        public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
-                throws StorageException {
-            return under.read(group, slotFrom, slotTo, maxBytes, visitor);
-        }
-
-        @Override
-        public SnapshotStore snapshots() {
-            return under.snapshots();
-        }
-
-        @Override
-        public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
-            under.trim(group, upTo, restatedFrom, keepBytes);
-        }
-
-        @Override
-        public long trimmedUpTo(int group) {
-            return under.trimmedUpTo(group);
-        }
-
-        @Override
-        public void close() {
-            under.close();
-        }
-    }
 
     /** Runs the contract on an in-memory storage implementation that has a bug. */
     abstract static class Broken extends DurableStorageContract {
@@ -120,13 +53,13 @@ class BrokenStoragesTest {
 
     static class NotBroken extends Broken {
         NotBroken() {
-            super(Passing::new);
+            super(ForwardingStorage::new);
         }
     }
 
     static class ForgetsTheTail extends Broken {
         ForgetsTheTail() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 private final Deque<Appended> held = new ArrayDeque<>();
 
                 record Appended(int group, int kind, long from, long to, Bytes head, Bytes body) {}
@@ -147,7 +80,7 @@ class BrokenStoragesTest {
 
     static class LosesTheHead extends Broken {
         LosesTheHead() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 @Override
                 public void append(
                         int group, int kind, long from, long to, long round, int node, Bytes head, Bytes body)
@@ -160,7 +93,7 @@ class BrokenStoragesTest {
 
     static class TakesTheWholeArray extends Broken {
         TakesTheWholeArray() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 @Override
                 public void append(
                         int group, int kind, long from, long to, long round, int node, Bytes head, Bytes body)
@@ -173,7 +106,7 @@ class BrokenStoragesTest {
 
     static class WritesIntoTheCallersArray extends Broken {
         WritesIntoTheCallersArray() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 @Override
                 public void append(
                         int group, int kind, long from, long to, long round, int node, Bytes head, Bytes body)
@@ -189,7 +122,7 @@ class BrokenStoragesTest {
 
     static class TriesAgainAfterAFailure extends Broken {
         TriesAgainAfterAFailure() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 private boolean failed;
 
                 @Override
@@ -215,7 +148,7 @@ class BrokenStoragesTest {
 
     static class ReportsMoreThanItRead extends Broken {
         ReportsMoreThanItRead() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 @Override
                 public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
                         throws StorageException {
@@ -227,7 +160,7 @@ class BrokenStoragesTest {
 
     static class ReadsTheWrongWay extends Broken {
         ReadsTheWrongWay() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 @Override
                 public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
                         throws StorageException {
@@ -254,7 +187,7 @@ class BrokenStoragesTest {
 
     static class OpensForAnyNode extends Broken {
         OpensForAnyNode() {
-            super(disk -> new Passing(disk) {
+            super(disk -> new ForwardingStorage(disk) {
                 private int owner;
 
                 @Override

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.LocalNetwork;
-import dev.multipaxos.testkit.PassingTransport;
+import dev.multipaxos.util.ForwardingTransport;
+import dev.multipaxos.util.IsolatedTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -101,13 +102,13 @@ class BrokenTransportsTest {
 
     static class NotBroken extends Broken {
         NotBroken() {
-            super((id, under) -> new PassingTransport(under));
+            super((id, under) -> new ForwardingTransport(under));
         }
     }
 
     static class SwapsTheReceivers extends Broken {
         SwapsTheReceivers() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public boolean send(int to, Bytes head, Bytes body) {
                     return super.send(id == 1 && to != 1 ? 5 - to : to, head, body);
@@ -118,7 +119,7 @@ class BrokenTransportsTest {
 
     static class DeliversTwice extends Broken {
         DeliversTwice() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public boolean send(int to, Bytes head, Bytes body) {
                     super.send(to, head, body);
@@ -130,7 +131,7 @@ class BrokenTransportsTest {
 
     static class ReversesEveryPair extends Broken {
         ReversesEveryPair() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 private final Map<Integer, Bytes> held = new ConcurrentHashMap<>();
 
                 @Override
@@ -150,7 +151,7 @@ class BrokenTransportsTest {
 
     static class LeaksAThread extends Broken {
         LeaksAThread() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
                     CountDownLatch end = leaked;
@@ -173,7 +174,7 @@ class BrokenTransportsTest {
 
     static class IgnoresRefusals extends Broken {
         IgnoresRefusals() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
                     return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
@@ -190,7 +191,7 @@ class BrokenTransportsTest {
 
     static class SendsHandshakeOnRefusal extends Broken {
         SendsHandshakeOnRefusal() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
                     return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
@@ -207,7 +208,7 @@ class BrokenTransportsTest {
 
     static class ReusesItsBuffer extends Broken {
         ReusesItsBuffer() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 private final byte[] buffer = new byte[1 << 20];
 
                 @Override
@@ -226,7 +227,7 @@ class BrokenTransportsTest {
 
     static class BlocksWhenTheQueueIsFull extends Broken {
         BlocksWhenTheQueueIsFull() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public boolean send(int to, Bytes head, Bytes body) {
                     CountDownLatch end = leaked;
@@ -249,7 +250,7 @@ class BrokenTransportsTest {
 
     static class SendsBulkWithTheRest extends Broken {
         SendsBulkWithTheRest() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public boolean sendBulk(int to, Bytes head, Bytes body) {
                     boolean queued = super.send(to, head, body);
@@ -277,7 +278,10 @@ class BrokenTransportsTest {
 
     static class IgnoresDisconnect extends Broken {
         IgnoresDisconnect() {
-            super((id, under) -> new PassingTransport(under)); // inherits the default disconnect
+            super((id, under) -> new ForwardingTransport(under) {
+                @Override
+                public void disconnect(int node) {}
+            });
         }
 
         @Override
@@ -293,7 +297,7 @@ class BrokenTransportsTest {
 
     static class AnswersTwice extends Broken {
         AnswersTwice() {
-            super((id, under) -> new PassingTransport(under) {
+            super((id, under) -> new ForwardingTransport(under) {
                 @Override
                 public void ask(String address, Bytes hello, Bytes question, Answer answer) {
                     under.ask(address, hello, question, new Answer() {
@@ -402,20 +406,19 @@ class BrokenTransportsTest {
     @Test
     void a_transport_that_does_not_implement_ask_fails_the_request_with_an_explanation() {
         List<String> outcomes = new ArrayList<>();
-        new PassingTransport(new LocalNetwork(1).transport(1))
-                .ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
-                    @Override
-                    public void answered(Bytes frame) {
-                        outcomes.add("an answer");
-                    }
+        new IsolatedTransport().ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
+            @Override
+            public void answered(Bytes frame) {
+                outcomes.add("an answer");
+            }
 
-                    @Override
-                    public void failed(String why) {
-                        outcomes.add(why);
-                    }
-                });
+            @Override
+            public void failed(String why) {
+                outcomes.add(why);
+            }
+        });
         assertThat(outcomes)
-                .containsExactly("cannot send a request to local:2: " + PassingTransport.class.getName()
+                .containsExactly("cannot send a request to local:2: " + IsolatedTransport.class.getName()
                         + " does not support requests to an address with an unknown node id;"
                         + " it must override Transport.ask");
     }

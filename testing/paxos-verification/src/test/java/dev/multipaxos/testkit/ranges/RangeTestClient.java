@@ -17,6 +17,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.testkit.history.Step;
 import dev.multipaxos.testkit.history.Transaction;
+import dev.multipaxos.util.Completions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +82,7 @@ final class RangeTestClient {
     }
 
     private @Nullable Void onFailure(Throwable failure) {
-        Throwable cause = Futures.cause(failure);
+        Throwable cause = Completions.unwrap(failure);
         if (!(cause instanceof PaxosException
                 || cause instanceof RangesException
                 || cause instanceof CheckFailedException)) {

@@ -24,6 +24,7 @@ import dev.multipaxos.testkit.ranges.KillableProcess;
 import dev.multipaxos.testkit.ranges.RangeHistoryChecker;
 import dev.multipaxos.testkit.ranges.RangeScenario;
 import dev.multipaxos.testkit.ranges.World;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
 import java.util.HashSet;
@@ -266,11 +267,11 @@ final class HostedRanges implements World {
     private static void end(CompletableFuture<Response> call, Response result, @Nullable Throwable failure) {
         if (failure == null) {
             call.complete(result);
-        } else if (Futures.cause(failure) instanceof PaxosException.NotHere refusal
+        } else if (Completions.unwrap(failure) instanceof PaxosException.NotHere refusal
                 && !refusal.hosts().isEmpty()) {
             call.completeExceptionally(new PaxosException.Unavailable("the group is elsewhere"));
         } else {
-            call.completeExceptionally(Futures.cause(failure));
+            call.completeExceptionally(Completions.unwrap(failure));
         }
     }
 

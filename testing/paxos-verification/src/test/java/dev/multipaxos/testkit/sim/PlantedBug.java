@@ -12,6 +12,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.util.ForwardingStorage;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,7 +100,7 @@ enum PlantedBug implements Plant {
     private record NotWritten(Record like) implements FaultHook {
         @Override
         public DurableStorage storage(int node, DurableStorage storage) {
-            return new PassingStorage(storage) {
+            return new ForwardingStorage(storage) {
                 @Override
                 public void append(
                         int group,
@@ -175,7 +176,7 @@ enum PlantedBug implements Plant {
 
         @Override
         public DurableStorage storage(int node, DurableStorage storage) {
-            return new PassingStorage(storage) {
+            return new ForwardingStorage(storage) {
                 @Override
                 public void replay(RecordVisitor visitor) throws StorageException {
                     List<Found> found = new ArrayList<>();

@@ -8,6 +8,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.util.ForwardingStorage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -251,7 +252,7 @@ abstract class ResourceProcess extends SimulatedProcess {
         });
     }
 
-    private final class MeteredStorage extends PassingStorage {
+    private final class MeteredStorage extends ForwardingStorage {
         MeteredStorage() {
             super(storage);
         }
@@ -274,16 +275,6 @@ abstract class ResourceProcess extends SimulatedProcess {
                 throws StorageException {
             unsyncedBytes += head.length() + body.length();
             super.append(group, kind, from, to, round, node, head, body);
-        }
-
-        @Override
-        public boolean trimsGroups() {
-            return storage.trimsGroups();
-        }
-
-        @Override
-        public void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
-            storage.trimGroups(trims, keepBytes);
         }
 
         @Override

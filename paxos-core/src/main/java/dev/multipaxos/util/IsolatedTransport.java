@@ -1,12 +1,12 @@
-package dev.multipaxos.sql.transfer;
+package dev.multipaxos.util;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
 
 /** The transport of a cluster that has one member and no clients. It opens no port, so no other process can connect. */
-final class IsolatedTransport implements Transport {
+public class IsolatedTransport implements Transport {
     /** The member's address, at which nothing listens. */
-    static final String ADDRESS = "127.0.0.1:1";
+    public static final String ADDRESS = "127.0.0.1:1";
 
     @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) {

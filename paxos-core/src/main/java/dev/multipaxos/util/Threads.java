@@ -1,6 +1,6 @@
-package dev.multipaxos.sql.store;
+package dev.multipaxos.util;
 
-/** Waits for the database's own threads. */
+/** Waits for the library's own threads. */
 public final class Threads {
     private Threads() {}
 

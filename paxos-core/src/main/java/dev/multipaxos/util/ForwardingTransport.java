@@ -1,0 +1,96 @@
+package dev.multipaxos.util;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.Transport;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards every call to another transport. Subclasses override the calls that they observe or change. */
+public class ForwardingTransport implements Transport {
+    private final Transport delegate;
+
+    public ForwardingTransport(Transport delegate) {
+        this.delegate = delegate;
+    }
+
+    @Override
+    public void check() throws IOException {
+        delegate.check();
+    }
+
+    @Override
+    public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+        return delegate.start(bind, frameBytesMax, receiver);
+    }
+
+    @Override
+    public void connect(int node, String address) {
+        delegate.connect(node, address);
+    }
+
+    @Override
+    public void disconnect(int node) {
+        delegate.disconnect(node);
+    }
+
+    @Override
+    public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+        delegate.ask(address, hello, request, answer);
+    }
+
+    @Override
+    public @Nullable Link openLink(String address, Bytes hello, LinkListener listener) {
+        return delegate.openLink(address, hello, listener);
+    }
+
+    @Override
+    public boolean send(int node, Bytes head, Bytes body) {
+        return delegate.send(node, head, body);
+    }
+
+    @Override
+    public boolean sendBulk(int node, Bytes head, Bytes body) {
+        return delegate.sendBulk(node, head, body);
+    }
+
+    @Override
+    public boolean sendToClient(long connection, Bytes head, Bytes body) {
+        return delegate.sendToClient(connection, head, body);
+    }
+
+    @Override
+    public void closeClient(long connection) {
+        delegate.closeClient(connection);
+    }
+
+    @Override
+    public void flush() {
+        delegate.flush();
+    }
+
+    @Override
+    public @Nullable Host host() {
+        return delegate.host();
+    }
+
+    @Override
+    public CertificateStatus certificateStatus() {
+        return delegate.certificateStatus();
+    }
+
+    @Override
+    public int certifiedNode() throws IOException {
+        return delegate.certifiedNode();
+    }
+
+    @Override
+    public void close() {
+        delegate.close();
+    }
+
+    @Override
+    public String toString() {
+        return delegate.toString();
+    }
+}
