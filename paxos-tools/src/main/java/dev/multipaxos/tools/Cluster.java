@@ -15,13 +15,13 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -208,9 +208,7 @@ record Cluster(
 
     /** {@return the reason why a request failed, without the member's address at the start of the message} */
     static String failureReason(String address, Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        String failureReason = String.valueOf(cause.getMessage());
+        String failureReason = String.valueOf(Completions.unwrap(failure).getMessage());
         return failureReason.startsWith(address + ": ") ? failureReason.substring(address.length() + 2) : failureReason;
     }
 

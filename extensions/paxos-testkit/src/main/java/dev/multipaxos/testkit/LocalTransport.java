@@ -2,6 +2,7 @@ package dev.multipaxos.testkit;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -402,18 +403,10 @@ final class LocalTransport implements Transport {
             closed = true;
             lock.notifyAll();
         }
-        boolean interrupted = false;
-        while (thread.isAlive() && thread != Thread.currentThread()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
+        if (thread != Thread.currentThread()) {
+            Threads.join(thread);
         }
         links.clear();
         clients.clear();
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

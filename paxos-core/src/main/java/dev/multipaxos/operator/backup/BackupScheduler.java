@@ -6,6 +6,7 @@ import dev.multipaxos.operator.format.GroupNames;
 import dev.multipaxos.operator.format.PrivateFiles;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
+import dev.multipaxos.util.Threads;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,16 +151,6 @@ public final class BackupScheduler implements AutoCloseable {
             return;
         }
         last.interrupt();
-        boolean interrupted = false;
-        while (last.isAlive()) {
-            try {
-                last.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(last);
     }
 }

@@ -1,12 +1,12 @@
 package dev.multipaxos.operator.remote;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.util.Completions;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -64,9 +64,7 @@ public final class Waits {
      * removed.
      */
     public static String reason(String member, Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        String message = String.valueOf(cause.getMessage());
+        String message = String.valueOf(Completions.unwrap(failure).getMessage());
         return message.startsWith(member + ": ") ? message.substring(member.length() + 2) : message;
     }
 

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Caller;
-import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.ForwardingTransport;
 import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  * running members) before it can open its storage. Until the node has started, only nodes that are looking for their
  * cluster may connect.
  */
-public final class EarlyTransport implements Transport {
+public final class EarlyTransport extends ForwardingTransport {
 
-    private final Transport transport;
     private final int port;
     private final DeferredReceiver deferredReceiver;
 
@@ -27,10 +26,14 @@ public final class EarlyTransport implements Transport {
      */
     EarlyTransport(Transport transport, String bind, int frameBytesMax, @Nullable DiscoveryResponder responder)
             throws IOException {
-        this.transport = transport;
+        super(transport);
         this.deferredReceiver = new DeferredReceiver(bind, transport, responder);
         this.port = transport.start(bind, frameBytesMax, deferredReceiver);
     }
+
+    /** Has no effect, because the underlying transport was checked before it started. */
+    @Override
+    public void check() {}
 
     @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) {
@@ -42,66 +45,6 @@ public final class EarlyTransport implements Transport {
 
     int port() {
         return port;
-    }
-
-    @Override
-    public void connect(int node, String address) {
-        transport.connect(node, address);
-    }
-
-    @Override
-    public void disconnect(int node) {
-        transport.disconnect(node);
-    }
-
-    @Override
-    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        transport.ask(address, hello, question, answer);
-    }
-
-    @Override
-    public boolean send(int node, Bytes head, Bytes body) {
-        return transport.send(node, head, body);
-    }
-
-    @Override
-    public boolean sendBulk(int node, Bytes head, Bytes body) {
-        return transport.sendBulk(node, head, body);
-    }
-
-    @Override
-    public boolean sendToClient(long connection, Bytes head, Bytes body) {
-        return transport.sendToClient(connection, head, body);
-    }
-
-    @Override
-    public void closeClient(long connection) {
-        transport.closeClient(connection);
-    }
-
-    @Override
-    public void flush() {
-        transport.flush();
-    }
-
-    @Override
-    public CertificateStatus certificateStatus() {
-        return transport.certificateStatus();
-    }
-
-    @Override
-    public @Nullable Host host() {
-        return transport.host();
-    }
-
-    @Override
-    public void close() {
-        transport.close();
-    }
-
-    @Override
-    public String toString() {
-        return transport.toString();
     }
 
     /** Refuses connections until the node has started, and then forwards all events to the node. */

@@ -12,8 +12,8 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.util.IsolatedTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -121,7 +121,7 @@ final class IsolatedNode {
         }
     }
 
-    private static final class NoTransport implements Transport {
+    private static final class NoTransport extends IsolatedTransport {
         private @Nullable Receiver receiver;
 
         @Override
@@ -129,32 +129,5 @@ final class IsolatedNode {
             receiver = target;
             return 1;
         }
-
-        @Override
-        public void connect(int node, String address) {}
-
-        @Override
-        public boolean send(int node, Bytes head, Bytes body) {
-            return false;
-        }
-
-        @Override
-        public boolean sendBulk(int node, Bytes head, Bytes body) {
-            return false;
-        }
-
-        @Override
-        public boolean sendToClient(long connection, Bytes head, Bytes body) {
-            return false;
-        }
-
-        @Override
-        public void closeClient(long connection) {}
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
     }
 }

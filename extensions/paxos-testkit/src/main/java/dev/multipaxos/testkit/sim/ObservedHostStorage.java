@@ -6,6 +6,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ForwardingStorage;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
@@ -16,11 +17,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Wraps the real storage of a host. When a record becomes durable, it is reported to its group's checker. */
-final class ObservedHostStorage extends PassingStorage {
+final class ObservedHostStorage extends ForwardingStorage {
 
     private record Written(HostInvariantChecker.Part part, Record record) {}
 
-    private final DurableStorage storage;
     private final IntFunction<HostInvariantChecker.@Nullable Part> parts;
     private final LongConsumer onCompaction;
     private final List<Written> unsynced = new ArrayList<>();
@@ -35,7 +35,6 @@ final class ObservedHostStorage extends PassingStorage {
     ObservedHostStorage(
             DurableStorage storage, IntFunction<HostInvariantChecker.@Nullable Part> parts, LongConsumer onCompaction) {
         super(storage);
-        this.storage = storage;
         this.parts = parts;
         this.onCompaction = onCompaction;
     }
@@ -113,13 +112,8 @@ final class ObservedHostStorage extends PassingStorage {
     }
 
     @Override
-    public boolean trimsGroups() {
-        return storage.trimsGroups();
-    }
-
-    @Override
     public void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
-        storage.trimGroups(trims, keepBytes);
+        super.trimGroups(trims, keepBytes);
         reportSynced(false);
         if (trims.stream().anyMatch(trim -> trim.upTo() != GroupTrim.GONE)) {
             onCompaction.accept(trims.stream()
@@ -128,15 +122,5 @@ final class ObservedHostStorage extends PassingStorage {
                     .max()
                     .orElse(0));
         }
-    }
-
-    @Override
-    public long appendableBytes() {
-        return storage.appendableBytes();
-    }
-
-    @Override
-    public long rollJournal() throws StorageException {
-        return storage.rollJournal();
     }
 }

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ForwardingStorage;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import java.util.function.Consumer;
  * Wraps the real storage. When the storage syncs, trims or replays records, this wrapper reports those records to the
  * {@link InvariantChecker}.
  */
-final class ObservedStorage extends PassingStorage {
+final class ObservedStorage extends ForwardingStorage {
     private static final int INSTALLED = RecordCodec.kind(new Record.Installed(1));
 
     private final DurableFacts facts;

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.GuardedFuture;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -23,8 +24,8 @@ final class ClientShutdown {
      */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final List<String> NOT_THE_APPLICATION =
-            List.of("java.", "jdk.", "sun.", "io.netty.", "dev.multipaxos.transport.netty.");
+    private static final List<String> NOT_THE_APPLICATION = List.of(
+            "java.", "jdk.", "sun.", "io.netty.", "dev.multipaxos.transport.netty.", GuardedFuture.class.getName());
 
     private long remainingNanos = TimeUnit.SECONDS.toNanos(10);
 
