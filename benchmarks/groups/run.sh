@@ -5,12 +5,12 @@
 #   ./run.sh table RESULTS...
 set -eu
 cd "$(dirname "$0")"
+. ../common.sh
 if [ "${1:-}" = build ]; then
-    (cd ../.. && mvn -q -B -Dmaven.test.skip -Dmaven.javadoc.skip -Djacoco.skip \
-        -pl extensions/paxos-bom,paxos-storage,paxos-transport-netty -am install)
-    (cd ../peers && mvn -q -B -pl .,core,jraft install)
-    exec mvn -q -B package
+    shift
+    build groups,jraft "$@"
+    exit
 fi
-[ -d target/lib ] || { echo "not built yet: ./run.sh build" >&2; exit 2; }
+require_build
 exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 \
     -cp 'target/classes:target/lib/*' peerbench.GroupsRunner "$@"

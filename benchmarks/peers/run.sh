@@ -10,6 +10,7 @@
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
 cd "$(dirname "$0")"
+. ../common.sh
 describe() {
     echo "Measured at commit $(git describe --always --dirty) on $(date +%F). The machine had $(nproc) cores" \
         "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
@@ -18,8 +19,14 @@ describe() {
 }
 case "${1:-}" in
     build) shift
-        (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -pl extensions/paxos-bom,paxos-storage,paxos-transport-netty,:paxos-micrometer,:paxos-rocksdb,extensions/paxos-sql,extensions/paxos-ranges -am install)
-        exec mvn -q -B package "$@" ;;
+        modules=$(dirname */pom.xml | paste -sd,)
+        for argument; do # Takes the list after -pl out of the arguments.
+            shift
+            case "${previous:-}:$argument" in -pl:*) modules=$argument ;; *:-pl) ;; *) set -- "$@" "$argument" ;; esac
+            previous=$argument
+        done
+        build "$modules" "$@"
+        exit ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
     publish) # measures all figures of docs/performance.md; the machine must be otherwise idle
         out=target/publish
@@ -118,15 +125,13 @@ case "${1:-}" in
         esac
         exit ;;
 esac
-disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
-[ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
 # Some systems listen on all addresses, so run them in a network namespace that has only a loopback interface.
 if [ "${1:-}" != table ] && [ "${1:-}" != plot ] && [ "${1:-}" != report ] && [ "${NETNS:-1}" = 1 ] && unshare -n true 2>/dev/null; then
     export NETNS=0
     exec unshare -n sh -c 'ip link set lo up && exec "$0" "$@"' ./run.sh "$@"
 fi
 # NICE=-10 gives the measured processes priority over other work on a shared machine. Child processes inherit it.
-exec ${NICE:+nice -n "$NICE"} java -Xmx256m -XX:+UseSerialGC -Dbase="$PWD" -Ddisk="$disk" -Detcd="${ETCD:-etcd}" \
+exec ${NICE:+nice -n "$NICE"} java -Xmx256m -XX:+UseSerialGC -Dbase="$PWD" -Ddisk="$(disk)" -Detcd="${ETCD:-etcd}" \
     ${EXTRA:+"-Dextra=$EXTRA"} \
     ${WORKER_JAVA:+-Dworker.java="$WORKER_JAVA"} ${WORKER_JVM:+"-Dworker.jvm=$WORKER_JVM"} \
     -cp 'core/target/classes:core/target/lib/*' peerbench.Runner "$@"

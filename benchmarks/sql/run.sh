@@ -7,11 +7,11 @@
 #   ./run.sh table RESULTS...
 set -eu
 cd "$(dirname "$0")"
+. ../common.sh
 if [ "${1:-}" = build ]; then
-    (cd ../.. && mvn -q -B -Dmaven.test.skip -Dmaven.javadoc.skip -Djacoco.skip \
-        -pl extensions/paxos-sql -am install)
-    (cd ../peers && mvn -q -B -pl .,core install)
-    exec mvn -q -B package
+    shift
+    build sql "$@"
+    exit
 fi
 if [ "${1:-}" = compare ]; then
     shift
@@ -19,10 +19,8 @@ if [ "${1:-}" = compare ]; then
         --results="target/compare-$(date +%Y-%m-%d-%H%M%S).txt" \
         paxos-sql postgresql paxos-jdbc@embedded paxos-jdbc "$@"
 fi
-[ -d target/lib ] || { echo "not built yet: ./run.sh build" >&2; exit 2; }
-disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
-[ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
+require_build
 # Debian installs the servers outside the usual PATH.
 for bin in /usr/sbin /usr/lib/postgresql/*/bin; do PATH=$PATH:$bin; done
-exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$disk" ${CLIENT_JVM_FLAGS:-} \
+exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$(disk)" ${CLIENT_JVM_FLAGS:-} \
     -cp 'target/classes:target/lib/*' peerbench.BankRunner "$@"

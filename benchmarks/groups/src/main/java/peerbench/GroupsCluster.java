@@ -74,28 +74,27 @@ final class GroupsCluster implements AutoCloseable {
     }
 
     private List<String> command(int id) {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("-XX:+ExitOnOutOfMemoryError");
-        command.add("-XX:+DisplayVMOutputToStderr");
-        command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=" + (system.isJRaft() ? "off" : "warn"));
+        List<String> flags = new ArrayList<>();
+        flags.add("-XX:+ExitOnOutOfMemoryError");
+        flags.add("-XX:+DisplayVMOutputToStderr");
+        flags.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=" + (system.isJRaft() ? "off" : "warn"));
         String libraries = "target/lib/*";
         if (system.isJRaft()) {
             libraries = "../peers/jraft/target/lib/*";
-            command.add("-Dlogging.path=" + folder);
-            command.add("-Djava.io.tmpdir=" + folder);
+            flags.add("-Dlogging.path=" + folder);
+            flags.add("-Djava.io.tmpdir=" + folder);
             for (String open : List.of("jdk.internal.misc", "sun.nio.ch", "java.nio", "java.util", "java.lang")) {
-                command.add("--add-opens=java.base/" + open + "=ALL-UNNAMED");
+                flags.add("--add-opens=java.base/" + open + "=ALL-UNNAMED");
             }
         } else if (!plan.text("classes").isEmpty()) {
             libraries = plan.text("classes") + ":" + libraries;
         }
         if (!plan.text("jvm").isEmpty()) {
-            command.addAll(List.of(plan.text("jvm").replace("{id}", "" + id).split("\\s+")));
+            flags.addAll(List.of(plan.text("jvm").replace("{id}", "" + id).split("\\s+")));
         }
-        command.addAll(List.of("-cp", "target/classes:" + libraries, GroupsWorker.class.getName(), system.text()));
-        command.addAll(List.of("" + id, Numbers.join(ports.stream()), data(id).toString(), plan.text("memory")));
-        return command;
+        List<String> arguments =
+                List.of(system.text(), "" + id, Numbers.join(ports.stream()), data(id).toString(), plan.text("memory"));
+        return Proc.java(flags, "target/classes:" + libraries, GroupsWorker.class, arguments);
     }
 
     private Path data(int id) {

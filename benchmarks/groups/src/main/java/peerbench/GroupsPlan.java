@@ -1,13 +1,13 @@
 package peerbench;
 
-import java.util.ArrayList;
+import static peerbench.Options.require;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 
 /** The parsed command line. */
-record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, String> settings) {
+record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Options options) {
     static final int OUTSTANDING = 4_096;
 
     private static final List<String> STEPS = List.of("rest", "all", "one", "restart", "kill", "replace");
@@ -36,31 +36,12 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
      * IllegalArgumentException} whose message identifies the argument.
      */
     static GroupsPlan parse(List<String> words) {
-        Map<String, String> settings = new TreeMap<>(DEFAULTS);
-        List<String> systems = new ArrayList<>();
-        for (String word : words) {
-            if (word.startsWith("--")) {
-                String[] setting = word.substring(2).split("=", 2);
-                require(
-                        setting.length == 2 && DEFAULTS.containsKey(setting[0]),
-                        word + " is not a valid setting. The settings and their defaults are: "
-                                + new TreeMap<>(DEFAULTS));
-                settings.put(setting[0], setting[1].strip());
-            } else {
-                systems.add(word);
-            }
-        }
-        for (String key : List.of("warmup", "measure", "patience")) {
-            require(settings.get(key).matches("\\d{1,4}(\\.\\d+)?"), "--" + key + " takes seconds, such as 0.5 or 15");
-        }
-        for (String key : List.of("rounds", "memory")) {
-            require(settings.get(key).matches("[1-9]\\d{0,6}"), "--" + key + " takes a whole number above 0");
-        }
+        Options options = new Options(words, DEFAULTS);
+        List.of("warmup", "measure", "patience").forEach(options::seconds);
+        List.of("rounds", "memory").forEach(key -> options.count(key, 9_999_999));
+        List<String> systems = options.systems.isEmpty() ? COMPARISON : options.systems;
         return new GroupsPlan(
-                (systems.isEmpty() ? COMPARISON : systems)
-                        .stream().map(GroupsSystem::parse).toList(),
-                steps(settings.get("steps")),
-                settings);
+                systems.stream().map(GroupsSystem::parse).toList(), steps(options.text("steps")), options);
     }
 
     private static List<String> steps(String text) {
@@ -76,14 +57,8 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
         return steps;
     }
 
-    private static void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new IllegalArgumentException(otherwise);
-        }
-    }
-
     String text(String setting) {
-        return settings.get(setting);
+        return options.text(setting);
     }
 
     double number(String setting) {

@@ -24,11 +24,7 @@ public final class GroupsRunner {
         try {
             switch (words.length == 0 ? "" : words[0]) {
                 case "run" -> passed = run(GroupsPlan.parse(rest), results);
-                case "table" -> {
-                    for (String file : rest.isEmpty() ? List.of("target/results.txt") : rest) {
-                        results.read(Path.of(file));
-                    }
-                }
+                case "table" -> results.read(rest.isEmpty() ? List.of("target/results.txt") : rest);
                 default -> throw new IllegalArgumentException("run.sh takes build, run or table; see README.md");
             }
         } catch (IllegalArgumentException | NoSuchFileException e) {

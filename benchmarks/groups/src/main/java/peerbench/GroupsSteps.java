@@ -4,7 +4,6 @@ import static peerbench.GroupsCluster.now;
 import static peerbench.GroupsPlan.OUTSTANDING;
 import static peerbench.Results.put;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
@@ -18,6 +17,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.LongToDoubleFunction;
+import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
@@ -93,22 +93,28 @@ final class GroupsSteps {
         put(row, "heapmib", mean(values(cluster.askAll("heap"), "bytes")) / MIB);
         sleep(1);
         Stopwatch watch = new Stopwatch();
-        Map<Path, Long> before = threadNanos();
+        Predicate<Kernel.Task> isCounted =
+                thread -> !thread.isJitCompiler() && !thread.name().equals(GroupsWorker.WATCHDOG);
+        Map<Path, Long> before = threadNanos(isCounted);
         sleep(plan.number("measure"));
         double seconds = watch.stop(row);
-        double nanos = threadNanos().entrySet().stream()
+        double nanos = threadNanos(isCounted).entrySet().stream()
                 .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
                 .sum();
         put(row, "idlepercent", before.isEmpty() ? Double.NaN : 100 * nanos / 1e9 / seconds / Groups.Place.FOUNDERS);
-        put(row, "threads", perProcess(Kernel::threads));
+        put(row, "threads", perProcess(Kernel::threadCount));
         put(row, "rssmib", perProcess(Kernel::residentMiB));
     }
 
-    private Map<Path, Long> threadNanos() throws IOException {
+    /** Returns the CPU time of each counted thread. A process's own counter of 10 ms is too coarse when it is idle. */
+    private Map<Path, Long> threadNanos(Predicate<Kernel.Task> isCounted) {
         Map<Path, Long> nanos = new HashMap<>();
         for (long pid : cluster.pids()) {
-            nanos.putAll(Kernel.threadNanos(pid));
+            Kernel.threads(pid).stream()
+                    .filter(isCounted)
+                    .forEach(thread -> nanos.put(thread.directory(), thread.readCpuNanos()));
         }
+        nanos.values().removeIf(time -> time < 0);
         return nanos;
     }
 
@@ -180,12 +186,11 @@ final class GroupsSteps {
         put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
     }
 
-    private double compilerSeconds() throws IOException {
-        double seconds = 0;
-        for (long pid : cluster.pids()) {
-            seconds += Kernel.compilerSeconds(pid);
-        }
-        return seconds;
+    private double compilerSeconds() {
+        return threadNanos(Kernel.Task::isJitCompiler).values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum()
+                / 1e9;
     }
 
     private void restart(Map<String, String> row) throws Exception {
@@ -302,7 +307,7 @@ final class GroupsSteps {
      */
     private final class Stopwatch {
         private final double own = cluster.cpuSeconds();
-        private final double machine = Proc.machineCpuSeconds();
+        private final double machine = Kernel.machineCpuSeconds();
         private final double began = now();
 
         double cpuSeconds() {
@@ -312,7 +317,7 @@ final class GroupsSteps {
         double stop(Map<String, String> row) {
             double seconds = now() - began;
             put(row, "seconds", seconds);
-            put(row, "othercpu", Math.max(0, Proc.machineCpuSeconds() - machine - cpuSeconds()) / seconds);
+            put(row, "othercpu", Math.max(0, Kernel.machineCpuSeconds() - machine - cpuSeconds()) / seconds);
             return seconds;
         }
     }

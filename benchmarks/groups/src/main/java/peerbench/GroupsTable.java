@@ -1,12 +1,18 @@
 package peerbench;
 
+import static peerbench.MarkdownTable.Column.RUNS;
+import static peerbench.MarkdownTable.Column.median;
+import static peerbench.MarkdownTable.Column.spread;
+import static peerbench.MarkdownTable.Column.text;
+import static peerbench.MarkdownTable.Column.worst;
+import static peerbench.MarkdownTable.format;
+
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
+import peerbench.MarkdownTable.Column;
 
 /**
  * Prints a table for each benchmark step. The table shows each system's medians over the rounds, and compares them with
@@ -15,61 +21,24 @@ import java.util.stream.Collectors;
 final class GroupsTable {
     static final String GAVE_UP = "gaveup";
 
-    private static final Column SECONDS = spread("seconds", "seconds", 2);
-    private static final Column DIRECTORY = median("directory MiB", "directorymib", 0);
-    private static final List<Column> LOAD = List.of(
-            spread("commands/s", "ops", 0),
-            ratio("ops"),
-            median("CPU us/command", "cpuus", 2),
-            ratio("cpuus"),
-            median("JIT compiler, % of CPU", "jitpercent", 0),
-            median("p99 ms", "p99ms", 1),
-            median("written bytes/command", "writtenbytes", 0),
-            ratio("writtenbytes"),
-            DIRECTORY,
-            worst("new leaders", "newleaders", 0));
-    private static final List<Column> REST = List.of(
-            median("heap MiB", "heapmib", 1),
-            ratio("heapmib"),
-            median("threads", "threads", 0),
-            median("resident MiB", "rssmib", 0),
-            median("CPU, % of a core", "idlepercent", 2),
-            ratio("idlepercent"),
-            worst("groups awake", "awake", 0));
-    private static final List<Part> PARTS = List.of(
-            new Part("create", "until every new group has chosen", List.of(SECONDS, ratio("seconds"))),
-            new Part("rest", "one idle process", REST),
-            new Part("all", "load on all groups", LOAD),
-            new Part("one", "the same load on one group", LOAD),
-            new Part("restart", "until every group has chosen", List.of(SECONDS, ratio("seconds"), DIRECTORY)),
-            new Part(
-                    "kill",
-                    "until the last group of the dead leader has chosen",
-                    List.of(SECONDS, ratio("seconds"), median("groups it led", "groups", 0))),
-            new Part(
-                    "replace",
-                    "retire(dead), and the check on the new host",
-                    List.of(SECONDS, median("groups moved", "groups", 0), worst("commands in doubt", "doubtful", 0))));
+    private static final Column SECONDS = spread("seconds", "seconds", "%,.2f");
+    private static final Column DIRECTORY = median("directory MiB", "directorymib", "%,.0f");
 
-    private record Part(String step, String title, List<Column> columns) {}
+    private final Rounds all;
+    private final PrintStream out;
 
-    private record Column(String title, Cell cell) {}
-
-    private interface Cell {
-        String of(List<Map<String, String>> rounds, List<Map<String, String>> node);
+    private GroupsTable(Rounds all, PrintStream out) {
+        this.all = all;
+        this.out = out;
     }
 
-    private GroupsTable() {}
-
     static void print(List<Map<String, String>> rows, PrintStream out) {
-        for (Part part : PARTS) {
-            Map<String, List<Map<String, String>>> systems = rows.stream()
-                    .filter(row -> part.step().equals(row.get("step")) && !row.containsKey(GAVE_UP))
-                    .collect(Collectors.groupingBy(row -> row.get("variant"), LinkedHashMap::new, Collectors.toList()));
-            if (!systems.isEmpty()) {
-                print(part, systems, out);
-            }
-        }
+        new GroupsTable(
+                        new Rounds(rows.stream()
+                                .filter(row -> !row.containsKey(GAVE_UP))
+                                .toList()),
+                        out)
+                .printSteps();
         for (Map<String, String> row : rows) {
             if (row.containsKey(GAVE_UP)) {
                 out.printf(
@@ -82,45 +51,65 @@ final class GroupsTable {
         }
     }
 
-    private static void print(Part part, Map<String, List<Map<String, String>>> systems, PrintStream out) {
-        List<Column> columns = new ArrayList<>(part.columns());
-        columns.add(worst("failed calls", "failed", 0));
-        columns.add(worst("foreign CPU (cores)", "othercpu", 2));
-        List<Map<String, String>> node = systems.getOrDefault("node", List.of(Map.of()));
-        out.printf("%n`%s`: %s%n%n| system | runs |", part.step(), part.title());
-        columns.forEach(column -> out.print(" " + column.title() + " |"));
-        out.printf("%n|%s%n", "---|".repeat(columns.size() + 2));
-        systems.forEach((system, rounds) -> {
-            out.print("| " + system + " | " + rounds.size() + " |");
-            columns.forEach(column -> out.print(" " + column.cell().of(rounds, node) + " |"));
-            out.println();
+    private void printSteps() {
+        Column[] load = {
+            spread("commands/s", "ops", "%,.0f"),
+            ratio("ops"),
+            median("CPU us/command", "cpuus", "%,.2f"),
+            ratio("cpuus"),
+            median("JIT compiler, % of CPU", "jitpercent", "%,.0f"),
+            median("p99 ms", "p99ms", "%,.1f"),
+            median("written bytes/command", "writtenbytes", "%,.0f"),
+            ratio("writtenbytes"),
+            DIRECTORY,
+            worst("new leaders", "newleaders", "%,.0f")
+        };
+        printStep("create", "until every new group has chosen", SECONDS, ratio("seconds"));
+        printStep(
+                "rest",
+                "one idle process",
+                median("heap MiB", "heapmib", "%,.1f"),
+                ratio("heapmib"),
+                median("threads", "threads", "%,.0f"),
+                median("resident MiB", "rssmib", "%,.0f"),
+                median("CPU, % of a core", "idlepercent", "%,.2f"),
+                ratio("idlepercent"),
+                worst("groups awake", "awake", "%,.0f"));
+        printStep("all", "load on all groups", load);
+        printStep("one", "the same load on one group", load);
+        printStep("restart", "until every group has chosen", SECONDS, ratio("seconds"), DIRECTORY);
+        printStep(
+                "kill",
+                "until the last group of the dead leader has chosen",
+                SECONDS,
+                ratio("seconds"),
+                median("groups it led", "groups", "%,.0f"));
+        printStep(
+                "replace",
+                "retire(dead), and the check on the new host",
+                SECONDS,
+                median("groups moved", "groups", "%,.0f"),
+                worst("commands in doubt", "doubtful", "%,.0f"));
+    }
+
+    private void printStep(String step, String title, Column... figures) {
+        Collection<Rounds> systems = Rounds.group(all.where("step", step).rows(), "variant");
+        if (!systems.isEmpty()) {
+            List<Column> columns = new ArrayList<>(List.of(text("system", "variant"), RUNS));
+            columns.addAll(List.of(figures));
+            columns.add(worst("failed calls", "failed", "%,.0f"));
+            columns.add(worst("foreign CPU (cores)", "othercpu", "%,.2f"));
+            out.printf("%n`%s`: %s%n", step, title);
+            MarkdownTable.of(columns, systems).withDashes().print(out);
+        }
+    }
+
+    private Column ratio(String key) {
+        return new Column("× node", rounds -> {
+            Rounds node = all.where("step", rounds.text("step")).where("variant", "node");
+            return node.rows().isEmpty()
+                    ? MarkdownTable.MISSING
+                    : format("%,.2f", rounds.median(key) / node.median(key));
         });
-    }
-
-    private static Column median(String title, String key, int digits) {
-        return new Column(title, (rounds, node) -> format(Results.median(rounds, key), digits));
-    }
-
-    private static Column worst(String title, String key, int digits) {
-        return new Column(title, (rounds, node) -> format(Results.max(rounds, key), digits));
-    }
-
-    private static Column spread(String title, String key, int digits) {
-        return new Column(
-                title + " (min-max)",
-                (rounds, node) -> "%s (%s-%s)"
-                        .formatted(
-                                format(Results.median(rounds, key), digits),
-                                format(Results.min(rounds, key), digits),
-                                format(Results.max(rounds, key), digits)));
-    }
-
-    private static Column ratio(String key) {
-        return new Column(
-                "× node", (rounds, node) -> format(Results.median(rounds, key) / Results.median(node, key), 2));
-    }
-
-    private static String format(double value, int digits) {
-        return Double.isFinite(value) ? String.format(Locale.ROOT, "%,." + digits + "f", value) : "–";
     }
 }

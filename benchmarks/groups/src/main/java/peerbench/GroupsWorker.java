@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 
 /** One process of a cluster. It responds to each input line with one output line, as {@link Proc} expects. */
 public final class GroupsWorker {
+    static final String WATCHDOG = "bench-watchdog";
     private static final int COMMAND_BYTES = 128;
     private static final String OK = "ok=true";
 
@@ -68,7 +69,7 @@ public final class GroupsWorker {
                 giveUp("more than " + memoryMiB + " MiB resident");
             }
         };
-        Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, Kernel.WATCHDOG))
+        Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, WATCHDOG))
                 .scheduleWithFixedDelay(look, 1, 1, TimeUnit.SECONDS);
     }
 

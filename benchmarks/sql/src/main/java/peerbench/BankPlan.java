@@ -1,11 +1,13 @@
 package peerbench;
 
+import static peerbench.Options.require;
+
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** The parsed command line: the banks (databases under test) to measure, the numbers of clients and the durations. */
 record BankPlan(
@@ -34,74 +36,30 @@ record BankPlan(
      * IllegalArgumentException} whose message identifies the argument.
      */
     static BankPlan parse(Comparison comparison, String... words) {
-        Map<String, String> settings = new HashMap<>(DEFAULTS);
+        Map<String, String> defaults = new HashMap<>(DEFAULTS);
         if (comparison.acceptsStepSettings()) {
-            settings.putAll(STEP_DEFAULTS);
+            defaults.putAll(STEP_DEFAULTS);
         }
-        Map<String, String> defaults = new TreeMap<>(settings);
-        List<Variant> banks = new ArrayList<>();
-        for (String word : words) {
-            if (word.startsWith("--")) {
-                String[] setting = (word.equals("--together") ? "together=true" : word.substring(2)).split("=", 2);
-                if (setting.length < 2 || settings.replace(setting[0], setting[1].strip()) == null) {
-                    throw new IllegalArgumentException(
-                            word + " is not a valid setting. The settings and their defaults are: " + defaults);
-                }
-            } else {
-                Variant bank = Variant.parse(word);
-                comparison.bank(bank, Path.of(""));
-                banks.add(bank);
-            }
-        }
-        if (banks.isEmpty()) {
-            throw new IllegalArgumentException("specify at least one system: " + comparison.names());
-        }
-        STEP_DEFAULTS.forEach(settings::putIfAbsent);
-        boolean together = flag("together", settings.get("together"));
-        if (together && banks.stream().distinct().count() < banks.size()) {
-            throw new IllegalArgumentException("with --together, specify each system only once");
-        }
-        List<Workload> workloads = new ArrayList<>();
-        for (String name : settings.get("workloads").split(",", -1)) {
-            workloads.add(Workload.parse(name.strip()));
-        }
-        List<Integer> clients = new ArrayList<>();
-        for (String number : settings.get("clients").split(",", 0)) {
-            clients.add(count("clients", number.strip(), MOST_CLIENTS));
-        }
+        Options options = new Options(List.of(words), defaults);
+        List<Variant> banks = options.systems.stream().map(Variant::parse).toList();
+        banks.forEach(bank -> comparison.bank(bank, Path.of("")));
+        require(!banks.isEmpty(), "specify at least one system: " + comparison.names());
+        boolean together = options.flag("together");
+        require(
+                !together || Set.copyOf(banks).size() == banks.size(),
+                "with --together, specify each system only once");
         return new BankPlan(
                 banks,
-                clients,
-                workloads,
+                options.counts("clients", MOST_CLIENTS),
+                Stream.of(options.text("workloads", "spread").split(",", -1))
+                        .map(name -> Workload.parse(name.strip()))
+                        .toList(),
                 together,
-                seconds("warmup", settings.get("warmup")),
-                seconds("settle", settings.get("settle")),
-                seconds("measure", settings.get("measure")),
-                count("rounds", settings.get("rounds"), 999),
-                Path.of(settings.get("results")));
-    }
-
-    private static int count(String setting, String text, int most) {
-        int count = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
-        if (count < 1 || count > most) {
-            throw new IllegalArgumentException("--" + setting + " takes 1 to " + most + ", not '" + text + "'");
-        }
-        return count;
-    }
-
-    private static boolean flag(String setting, String text) {
-        if (!text.matches("true|false")) {
-            throw new IllegalArgumentException("--" + setting + " takes true or false, not '" + text + "'");
-        }
-        return text.equals("true");
-    }
-
-    private static double seconds(String setting, String text) {
-        if (!text.matches("\\d{1,4}(\\.\\d+)?")) {
-            throw new IllegalArgumentException(
-                    "--" + setting + " takes seconds, such as 0.5 or 15, not '" + text + "'");
-        }
-        return Double.parseDouble(text);
+                options.seconds("warmup"),
+                options.has("settle") ? options.seconds("settle") : 0,
+                options.seconds("measure"),
+                options.count("rounds", 999),
+                Path.of(options.text("results")));
     }
 
     /** Returns the steps of a round, in order. One client contends with nobody, so it runs only the first workload. */

@@ -18,9 +18,7 @@ public final class BankRunner {
     static void run(Comparison comparison, String[] words) throws Exception {
         Results results = new Results();
         if (words.length > 0 && words[0].equals("table")) {
-            for (String file : Arrays.asList(words).subList(1, words.length)) {
-                results.read(Path.of(file));
-            }
+            results.read(Arrays.asList(words).subList(1, words.length));
             comparison.print(results.rows, System.out);
             return;
         }

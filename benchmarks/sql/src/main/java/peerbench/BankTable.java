@@ -1,62 +1,45 @@
 package peerbench;
 
-import static peerbench.Results.max;
-import static peerbench.Results.median;
-import static peerbench.Results.min;
+import static peerbench.MarkdownTable.Column.RUNS;
+import static peerbench.MarkdownTable.Column.median;
+import static peerbench.MarkdownTable.Column.spread;
+import static peerbench.MarkdownTable.Column.text;
+import static peerbench.MarkdownTable.Column.worst;
 
 import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import peerbench.MarkdownTable.Column;
 
 /** Prints a table with the median result of each measurement, taken over all rounds of the benchmark. */
 final class BankTable {
     private static final int WARM_JIT_PERCENT = 5;
 
+    private static final List<Column> COLUMNS = List.of(
+            text("system", "variant"),
+            text("version", "version"),
+            text("clients", "clients"),
+            RUNS,
+            spread("transfers/s", "transfersps", "%.0f"),
+            median("p50 us", "p50us", "%.0f"),
+            median("p99 us", "p99us", "%.0f"),
+            median("conflicts in 1,000 transfers", "conflictsper1000", "%.1f"),
+            worst("declined", "declined", "%.0f"),
+            median("CPU us/transfer", "cpuus", "%.0f"),
+            median("JIT % of CPU", "jitpercent", "%.1f"),
+            median("disk bytes/transfer", "diskbytes", "%.0f"),
+            median("flushes/s", "flushps", "%.0f"),
+            worst("foreign CPU (cores)", "othercpu", "%.2f"));
+
     private BankTable() {}
 
-    @SuppressWarnings("OrphanedFormatString") // The percent sign is part of a column title.
     static void print(List<Map<String, String>> rows, PrintStream out) {
-        Map<String, List<Map<String, String>>> measurements = new LinkedHashMap<>();
-        for (Map<String, String> row : rows) {
-            measurements
-                    .computeIfAbsent(row.get("clients") + "|" + row.get("variant"), k -> new ArrayList<>())
-                    .add(row);
-        }
-        out.println();
-        out.println("| system | version | clients | runs | transfers/s (min-max) | p50 us | p99 us"
-                + " | conflicts in 1,000 transfers | declined | CPU us/transfer | JIT % of CPU"
-                + " | disk bytes/transfer | flushes/s | foreign CPU (cores) |");
-        out.println("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
-        for (List<Map<String, String>> rounds : measurements.values()) {
-            Map<String, String> any = rounds.get(0);
-            String line = String.format(
-                    Locale.ROOT,
-                    "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.1f | %.0f | %.0f | %.1f | %.0f | %.0f | %.2f |",
-                    any.get("variant"),
-                    any.get("version"),
-                    any.get("clients"),
-                    rounds.size(),
-                    median(rounds, "transfersps"),
-                    min(rounds, "transfersps"),
-                    max(rounds, "transfersps"),
-                    median(rounds, "p50us"),
-                    median(rounds, "p99us"),
-                    median(rounds, "conflictsper1000"),
-                    max(rounds, "declined"),
-                    median(rounds, "cpuus"),
-                    median(rounds, "jitpercent"),
-                    median(rounds, "diskbytes"),
-                    median(rounds, "flushps"),
-                    max(rounds, "othercpu"));
-            out.println(line.replace("NaN", "–"));
-        }
-        List<String> cold = measurements.values().stream()
-                .filter(rounds -> median(rounds, "jitpercent") >= WARM_JIT_PERCENT)
-                .map(rounds ->
-                        rounds.get(0).get("variant") + " (" + rounds.get(0).get("clients") + ")")
+        Collection<Rounds> measurements = Rounds.group(rows, "clients", "variant");
+        MarkdownTable.of(COLUMNS, measurements).withDashes().print(out);
+        List<String> cold = measurements.stream()
+                .filter(rounds -> rounds.median("jitpercent") >= WARM_JIT_PERCENT)
+                .map(rounds -> rounds.text("variant") + " (" + rounds.text("clients") + ")")
                 .toList();
         if (!cold.isEmpty()) {
             out.println("\nNot warm, because JIT compilation took at least " + WARM_JIT_PERCENT + " % of the CPU time: "

@@ -1,10 +1,12 @@
 package peerbench;
 
+import static peerbench.MarkdownTable.format;
+import static peerbench.Rounds.quantile;
+
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -16,7 +18,7 @@ final class RatioTable {
     private static final String BASELINE = "postgresql";
 
     private final List<Map<String, String>> rows;
-    private final StringBuilder lines = new StringBuilder();
+    private final MarkdownTable output = new MarkdownTable("ratio", "of", "clients", "pairs", "median (quartiles)");
 
     private RatioTable(List<Map<String, String>> rows) {
         this.rows = rows;
@@ -29,10 +31,7 @@ final class RatioTable {
             table.addRatiosToBaseline(Workload.HOT, clients);
             table.addHotRowRatios(clients);
         }
-        if (!table.lines.isEmpty()) {
-            out.println("\n| ratio | of | clients | pairs | median (quartiles) |\n|---|---|---|---|---|");
-            out.print(table.lines);
-        }
+        table.output.print(out);
     }
 
     private void addRatiosToBaseline(Workload workload, String clients) {
@@ -61,17 +60,12 @@ final class RatioTable {
             return;
         }
         Arrays.sort(ratios);
-        lines.append(String.format(
-                Locale.ROOT,
-                "| %s / %s | %s | %s | %d | %.2f (%.2f-%.2f) |%n",
-                above,
-                below,
+        output.add(
+                above + " / " + below,
                 key.equals("p50us") ? "p50 latency" : "transfers/s",
                 clients,
                 ratios.length,
-                quantile(ratios, 0.5),
-                quantile(ratios, 0.25),
-                quantile(ratios, 0.75)));
+                format("%.2f (%.2f-%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75)));
     }
 
     /**
@@ -86,12 +80,6 @@ final class RatioTable {
             }
         }
         return values;
-    }
-
-    private static double quantile(double[] sorted, double fraction) {
-        double position = fraction * (sorted.length - 1);
-        double lower = sorted[(int) position];
-        return lower + (position - (int) position) * (sorted[(int) Math.ceil(position)] - lower);
     }
 
     private List<String> systems() {

@@ -61,12 +61,7 @@ final class Server {
         }
         whole.add(program(command.get(0)).toString());
         whole.addAll(command.subList(1, command.size()));
-        return new ProcessBuilder(whole)
-                .directory(folder.toFile())
-                .redirectInput(new File("/dev/null"))
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log(folder).toFile()))
-                .start();
+        return new Proc(new ProcessBuilder(whole).directory(folder.toFile()), log(folder), false).process;
     }
 
     /**
@@ -74,11 +69,7 @@ final class Server {
      * is closed.
      */
     static Proc java(Path folder, List<String> flags, Class<?> main, List<String> words) throws IOException {
-        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-        command.addAll(flags);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
-        command.addAll(words);
-        return new Proc(command, log(folder), true);
+        return new Proc(Proc.java(flags, main, words), log(folder), true);
     }
 
     /** Finds a program on the PATH. */

@@ -1,7 +1,10 @@
 package peerbench;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -16,26 +19,27 @@ record Usage(
         long flushes,
         long writtenBytes) {
 
-    private static final int SECTOR_BYTES = 512;
-    private static final CompilerThreads COMPILERS = new CompilerThreads();
+    /** The last reading of each JIT compiler thread. A JVM stops idle ones, and their time must stay in the total. */
+    private static final Map<Path, Double> COMPILER_SECONDS = new ConcurrentHashMap<>();
 
     static Usage now() {
         ProcessHandle self = ProcessHandle.current();
         List<ProcessHandle> processes =
                 Stream.concat(Stream.of(self), self.descendants()).toList();
-        double jit = COMPILERS.cpuSeconds(processes);
+        processes.stream()
+                .flatMap(process -> Kernel.threads(process.pid()).stream())
+                .filter(Kernel.Task::isJitCompiler)
+                .forEach(thread -> COMPILER_SECONDS.put(thread.directory(), thread.cpuSeconds()));
+        double jit = COMPILER_SECONDS.values().stream()
+                .mapToDouble(Double::doubleValue)
+                .sum();
         double own = processes.stream()
                 .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
                 .mapToDouble(cpu -> cpu.toNanos() / 1e9)
                 .sum();
-        Disk disk = Disk.now();
+        Kernel.Disk disk = Kernel.disk();
         return new Usage(
-                System.nanoTime() / 1e9,
-                own,
-                jit,
-                Proc.machineCpuSeconds(),
-                disk.flushes(),
-                disk.sectors() * SECTOR_BYTES);
+                System.nanoTime() / 1e9, own, jit, Kernel.machineCpuSeconds(), disk.flushes(), disk.writtenBytes());
     }
 
     Usage since(Usage earlier) {

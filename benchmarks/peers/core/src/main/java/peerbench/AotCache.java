@@ -42,17 +42,17 @@ final class AotCache {
     }
 
     /** {@return the JVM flags that use the cache, or that create it if it does not exist} */
-    List<String> flags() throws IOException {
+    List<String> flags() {
         if (holdsOnlyClasses) {
             String flag = Files.exists(file) ? "-XX:SharedArchiveFile=" : "-XX:ArchiveClassesAtExit=";
             // Turn off the JVM's log, because the benchmark uses standard output for its own messages.
-            return List.of(flag + file, "-Xlog:disable", "-Dio.netty.jfr.enabled=false", "-cp", jars());
+            return List.of(flag + file, "-Xlog:disable", "-Dio.netty.jfr.enabled=false");
         }
-        return List.of((Files.exists(file) ? "-XX:AOTCache=" : "-XX:AOTCacheOutput=") + file, "-cp", jars());
+        return List.of((Files.exists(file) ? "-XX:AOTCache=" : "-XX:AOTCacheOutput=") + file);
     }
 
     /** Returns a class path of JARs only, because classes in directories cannot be cached. */
-    private String jars() throws IOException {
+    String classPath() throws IOException {
         try (Stream<Path> own = Files.list(target);
                 Stream<Path> libraries = Files.list(target.resolve("lib"))) {
             return Stream.concat(own, libraries)

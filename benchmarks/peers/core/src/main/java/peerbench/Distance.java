@@ -42,21 +42,14 @@ final class Distance {
 
     /** Starts the relay and waits until it is listening. */
     Proc relay(Path log) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                System.getProperty("java.home") + "/bin/java",
-                "-Xmx1g",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Relay.class.getName(),
-                RELAY,
-                env.listenHost(),
-                Long.toString(Math.round(env.rttMillis() * 1000 / 2))));
+        List<String> arguments = new ArrayList<>(
+                List.of(RELAY, env.listenHost(), Long.toString(Math.round(env.rttMillis() * 1000 / 2))));
         for (int id = 0; id < Env.REPLICAS; id++) {
             for (int k = 0; k < PORTS; k++) {
-                command.add(Integer.toString(env.port(id, k)));
+                arguments.add(Integer.toString(env.port(id, k)));
             }
         }
-        Proc relay = new Proc(command, log, true);
+        Proc relay = new Proc(Proc.java(List.of("-Xmx1g"), Relay.class, arguments), log, true);
         relay.answer(20, "relay");
         return relay;
     }

@@ -121,7 +121,7 @@ final class LinkScenarios {
         }
         load.after(2);
         ThreadTimes threadsBefore = new ThreadTimes(cluster.replicas);
-        double machineBefore = Proc.machineCpuSeconds();
+        double machineBefore = Kernel.machineCpuSeconds();
         double replicasBefore = cluster.replicaCpu();
         double clientBefore = cluster.loader.cpuSeconds();
         load.after(0); // The responses and the bytes must be counted from the same moment.
@@ -129,7 +129,7 @@ final class LinkScenarios {
         Map<String, String> result = load.after(shareSeconds);
         double sent = network.bytes() - before;
         row.putAll(result);
-        put(row, "machinecpu", (Proc.machineCpuSeconds() - machineBefore) / shareSeconds);
+        put(row, "machinecpu", (Kernel.machineCpuSeconds() - machineBefore) / shareSeconds);
         put(row, "cpu", (cluster.replicaCpu() - replicasBefore) / shareSeconds);
         put(row, "clientcpu", (cluster.loader.cpuSeconds() - clientBefore) / shareSeconds);
         new ThreadTimes(cluster.replicas).putSince(threadsBefore, number(result, "n"), row);

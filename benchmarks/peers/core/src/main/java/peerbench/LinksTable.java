@@ -1,8 +1,7 @@
 package peerbench;
 
-import static peerbench.Report.format;
-import static peerbench.Report.header;
-import static peerbench.Report.row;
+import static peerbench.MarkdownTable.MISSING;
+import static peerbench.MarkdownTable.format;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,11 +11,12 @@ import java.util.stream.Stream;
 
 /** Formats the results of the {@link Links} measurement as two tables. A scenario that did not run is a dash. */
 final class LinksTable {
-    private static final String MISSING = "–";
     private static final String[] SHARES = {"share80", "share150", "share300"};
 
     private final List<Map<String, String>> rows;
-    private final List<String> lines = new ArrayList<>();
+    private final MarkdownTable systems = new MarkdownTable("measurement", "`paxos`", "`etcd`", "`jraft`");
+    private final MarkdownTable variants = new MarkdownTable(
+            "`paxos` at 80 ms", "share of the link", "bytes per byte", "elections", "busy cores", "p50 in round trips");
 
     private LinksTable(List<Map<String, String>> rows) {
         this.rows = rows;
@@ -25,13 +25,14 @@ final class LinksTable {
     static List<String> lines(List<Map<String, String>> rows) {
         LinksTable table = new LinksTable(rows);
         table.addSystems();
-        table.lines.add("");
         table.addVariants();
-        return table.lines;
+        List<String> lines = new ArrayList<>(table.systems.lines());
+        lines.add("");
+        lines.addAll(table.variants.lines());
+        return lines;
     }
 
     private void addSystems() {
-        lines.addAll(header("measurement", "`paxos`", "`etcd`", "`jraft`"));
         add("bytes sent per byte committed, per follower, at 80; 150; 300 ms", "%.2f", "amplification", SHARES);
         add("the same for catch-up, at 80 ms", "%.2f", "amplification", "catchup");
         String tcp = cell(Links.TCP, "%.2f", "share", SHARES);
@@ -67,17 +68,10 @@ final class LinksTable {
     }
 
     private void add(String title, Function<String, String> cell) {
-        lines.add(row(title, cell.apply("paxos"), cell.apply("etcd"), cell.apply("jraft")));
+        systems.add(title, cell.apply("paxos"), cell.apply("etcd"), cell.apply("jraft"));
     }
 
     private void addVariants() {
-        lines.addAll(header(
-                "`paxos` at 80 ms",
-                "share of the link",
-                "bytes per byte",
-                "elections",
-                "busy cores",
-                "p50 in round trips"));
         addVariant("one log", "paxos");
         addVariant("with TLS", "paxos:tls=true");
         addVariant("100 groups", "paxos:groups=100");
@@ -86,13 +80,13 @@ final class LinksTable {
     }
 
     private void addVariant(String title, String variant) {
-        lines.add(row(
+        variants.add(
                 title,
                 cell(variant, "%.2f", "share", "share80"),
                 cell(variant, "%.2f", "amplification", "share80"),
                 cell(variant, "%.0f", "elections", "share80"),
                 cell(variant, "%.1f", "machinecpu", "share80"),
-                cell(variant, "%.2f", "roundtrips", "latency80")));
+                cell(variant, "%.2f", "roundtrips", "latency80"));
     }
 
     private String cell(String variant, String pattern, String key, String... steps) {
@@ -107,18 +101,15 @@ final class LinksTable {
     }
 
     private String figure(String variant, String step, String pattern, String key) {
-        Rounds rounds = new Rounds(rows.stream()
-                .filter(row ->
-                        row.get("variant").equals(variant) && row.get("step").equals(step))
-                .toList());
+        Rounds rounds = new Rounds(rows).where("variant", variant).where("step", step);
         if (rounds.rows().isEmpty()) {
             return MISSING;
         }
         if (rounds.rows().stream().anyMatch(row -> row.containsKey("failed"))) {
             return "failed";
         }
-        double median = rounds.median(Rounds.key(key));
-        if (key.equals("seconds") && median >= rounds.median(Rounds.key("limit"))) {
+        double median = rounds.median(key);
+        if (key.equals("seconds") && median >= rounds.median("limit")) {
             return format("over %.0f", median);
         }
         return Double.isFinite(median) ? format(pattern, median) : "none";

@@ -51,13 +51,7 @@ final class Network implements AutoCloseable {
 
     /** Starts one of the benchmark's own programs on a node, and waits for its first response. */
     Proc start(int node, Class<?> main, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                System.getProperty("java.home") + "/bin/java",
-                "-cp",
-                System.getProperty("java.class.path"),
-                main.getName()));
-        command.addAll(List.of(arguments));
-        Proc started = new Proc(inside(node, command), log, true);
+        Proc started = new Proc(inside(node, Proc.java(List.of(), main, List.of(arguments))), log, true);
         started.answer(20, "start " + main.getSimpleName());
         return started;
     }

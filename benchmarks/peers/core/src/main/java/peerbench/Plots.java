@@ -1,12 +1,13 @@
 package peerbench;
 
+import static peerbench.MarkdownTable.format;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
@@ -63,7 +64,7 @@ final class Plots {
 
     private static String throughput(String title, Map<String, List<Map<String, String>>> systems) {
         double most = systems.values().stream()
-                .mapToDouble(runs -> Results.max(runs, "ops"))
+                .mapToDouble(runs -> new Rounds(runs).max("ops"))
                 .max()
                 .orElse(1);
         double scale = (WIDTH - LEFT - RIGHT) / most;
@@ -72,9 +73,9 @@ final class Plots {
         int y = TOP;
         int number = 0;
         for (var system : systems.entrySet()) {
-            double median = Results.median(system.getValue(), "ops");
-            double from = Results.min(system.getValue(), "ops");
-            double to = Results.max(system.getValue(), "ops");
+            double median = new Rounds(system.getValue()).median("ops");
+            double from = new Rounds(system.getValue()).min("ops");
+            double to = new Rounds(system.getValue()).max("ops");
             text(svg, LEFT - 8, y + 15, "end", system.getKey());
             add(
                     svg,
@@ -85,7 +86,7 @@ final class Plots {
                     ROW - 8,
                     COLOURS[number++ % COLOURS.length]);
             line(svg, LEFT + from * scale, y + ROW / 2.0 - 1, LEFT + to * scale, y + ROW / 2.0 - 1, "#000");
-            text(svg, LEFT + to * scale + 6, y + 15, "start", String.format(Locale.ROOT, "%,.0f", median));
+            text(svg, LEFT + to * scale + 6, y + 15, "start", format("%,.0f", median));
             y += ROW;
         }
         return end(svg);
@@ -119,7 +120,7 @@ final class Plots {
         for (int decade = (int) from; decade <= to; decade++) {
             double y = bottom - (decade - from) * high;
             line(svg, 80, y, WIDTH - LEFT, y, "#ccc");
-            text(svg, 74, y + 4, "end", String.format(Locale.ROOT, "%,.0f", Math.pow(10, decade)));
+            text(svg, 74, y + 4, "end", format("%,.0f", Math.pow(10, decade)));
         }
         for (int i = 0; i < PERCENTILES.length; i++) {
             text(svg, 80 + i * wide, bottom + 18, "middle", PERCENTILES[i] + "%");
@@ -169,8 +170,8 @@ final class Plots {
         add(svg, "<line x1='%.1f' y1='%.1f' x2='%.1f' y2='%.1f' stroke='%s'/>", x1, y1, x2, y2, colour);
     }
 
-    private static void add(StringBuilder svg, String format, Object... values) {
-        svg.append(String.format(Locale.ROOT, format, values)).append(format.startsWith("<") ? "\n" : "");
+    private static void add(StringBuilder svg, String pattern, Object... values) {
+        svg.append(format(pattern, values)).append(pattern.startsWith("<") ? "\n" : "");
     }
 
     private static String escaped(String text) {

@@ -1,5 +1,6 @@
 package peerbench;
 
+import static peerbench.MarkdownTable.format;
 import static peerbench.Rounds.key;
 import static peerbench.Rounds.quantile;
 
@@ -8,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import peerbench.Rounds.Figure;
 import peerbench.ThreadTimes.Job;
@@ -41,7 +41,7 @@ final class Report {
     void write(Path page) throws IOException {
         String text = Files.readString(page);
         text = replace(text, "run", Files.readAllLines(directory.resolve("run.txt")));
-        text = replace(text, "targets", targets());
+        text = replace(text, "ratios", ratios());
         text = replace(text, "writes", writes());
         text = replace(text, "failures", failures());
         text = replace(text, "soak", soak());
@@ -71,75 +71,74 @@ final class Report {
         return Rounds.read(directory.resolve(part + ".txt"), variant, step);
     }
 
-    private List<String> targets() throws IOException {
-        List<String> table = header("measurement", "compared with", "ratio (quartiles)", "target");
+    private List<String> ratios() throws IOException {
+        MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (quartiles)");
         String ideal = "ideal@embedded";
         String jgroups = "jgroups@embedded";
-        compare(table, "writes/s, remote", "remote", "w512", RATE, "ideal", "0.8");
-        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1", "");
-        compare(table, "", "remote", "w512", RATE, "jraft", "");
-        compare(table, "", "remote", "w512", RATE, "etcd", "");
-        compare(table, "writes/s, embedded", "embedded", "w512", RATE, ideal, "0.8");
-        compare(table, "", "embedded", "w512", RATE, jgroups, "");
-        compare(table, "CPU per write, remote", "remote", "w512", Report::cpuPerWrite, "ideal", "at most 1.3");
-        compare(table, "CPU per write, embedded", "embedded", "w512", Report::cpuPerWrite, ideal, "at most 1.3");
-        compare(table, "disk bytes per write, remote", "remote", "w512", Report::diskPerWrite, "ideal", "at most 1.1");
-        compare(table, "p50 of one write at a time, remote", "remote", "w1", P50, "ideal", "at most 1.15");
-        compare(table, "p50 of one write at a time, embedded", "embedded", "w1", P50, ideal, "at most 1.15");
-        compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal, "0.85");
-        compare(table, "", "embedded", "r64", RATE, jgroups, "");
-        compare(table, "writes in the first 10 s, embedded", "cold", "cold", key("first"), jgroups, "2");
-        compare(table, "the same, with class archives", "cold", "cold", key("first"), "jgroups:cds=true@embedded", "");
-        compare(table, "writes/s from 13 s to 17 s, embedded", "cold", "cold", key("early"), jgroups, "");
-        return table;
+        compare(table, "writes/s, remote", "remote", "w512", RATE, "ideal");
+        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1");
+        compare(table, "", "remote", "w512", RATE, "jraft");
+        compare(table, "", "remote", "w512", RATE, "etcd");
+        compare(table, "writes/s, embedded", "embedded", "w512", RATE, ideal);
+        compare(table, "", "embedded", "w512", RATE, jgroups);
+        compare(table, "CPU per write, remote", "remote", "w512", Report::cpuPerWrite, "ideal");
+        compare(table, "CPU per write, embedded", "embedded", "w512", Report::cpuPerWrite, ideal);
+        compare(table, "disk bytes per write, remote", "remote", "w512", Report::diskPerWrite, "ideal");
+        compare(table, "p50 of one write at a time, remote", "remote", "w1", P50, "ideal");
+        compare(table, "p50 of one write at a time, embedded", "embedded", "w1", P50, ideal);
+        compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal);
+        compare(table, "", "embedded", "r64", RATE, jgroups);
+        compare(table, "writes in the first 10 s, embedded", "cold", "cold", key("first"), jgroups);
+        compare(table, "the same, with class archives", "cold", "cold", key("first"), "jgroups:cds=true@embedded");
+        compare(table, "writes/s from 13 s to 17 s, embedded", "cold", "cold", key("early"), jgroups);
+        return table.lines();
     }
 
-    private void compare(
-            List<String> table, String title, String part, String step, Figure figure, String other, String target)
+    private void compare(MarkdownTable table, String title, String part, String step, Figure figure, String other)
             throws IOException {
         String system = other.contains("cds=true") ? "paxos:cds=true" : "paxos";
         String own = other.endsWith("@embedded") ? system + "@embedded" : system;
         double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
         String ratio =
                 format("**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
-        table.add(row(title, "`" + other.split("[:@]", -1)[0] + "`", ratio, target));
+        table.add(title, "`" + other.split("[:@]", -1)[0] + "`", ratio);
     }
 
     private List<String> writes() throws IOException {
-        List<String> table = header(
+        MarkdownTable table = new MarkdownTable(
                 "system", "writes/s", "p50 / p99 ms", "CPU µs", "JIT µs", "allocated B", "disk B", "one at a time, ms");
         for (String variant :
                 List.of(REMOTE, "ideal", "jraft", "etcd", EMBEDDED, "ideal@embedded", "jgroups@embedded")) {
             String part = variant.endsWith("@embedded") ? "embedded" : "remote";
             Rounds busy = rounds(part, variant, "w512");
-            table.add(row(
+            table.add(
                     "`" + variant + "`",
                     whole(busy.median(RATE)),
                     latency(busy),
                     format("%.1f", busy.median(Report::cpuPerWrite)),
                     format("%.1f", busy.median(JIT)),
-                    whole(busy.median(key("allocbop"))),
+                    whole(busy.median("allocbop")),
                     whole(busy.median(Report::diskPerWrite)),
-                    latency(rounds(part, variant, "w1"))));
+                    latency(rounds(part, variant, "w1")));
         }
-        return table;
+        return table.lines();
     }
 
     private List<String> failures() throws IOException {
-        List<String> table = header("time", "system", "ms, median (range)", "target");
+        MarkdownTable table = new MarkdownTable("time", "system", "ms, median (range)");
         String failover = "longest pause in writes after `kill -9` of the leader";
-        table.add(row(failover, "`paxos`", millis(REMOTE, "failover", "gapms"), "200"));
-        table.add(row("", "`etcd`", millis("etcd:connect=any", "failover", "gapms"), ""));
+        table.add(failover, "`paxos`", millis(REMOTE, "failover", "gapms"));
+        table.add("", "`etcd`", millis("etcd:connect=any", "failover", "gapms"));
         String bootstrap = "from starting a new cluster to its first write";
-        table.add(row(bootstrap, "`paxos`", millis(REMOTE, "recovery", "freshms"), "1,500"));
-        table.add(row("", "with a class archive", millis("paxos:cds=true", "recovery", "freshms"), ""));
+        table.add(bootstrap, "`paxos`", millis(REMOTE, "recovery", "freshms"));
+        table.add("", "with a class archive", millis("paxos:cds=true", "recovery", "freshms"));
         String restart = "from restarting all members to the first write";
-        table.add(row(restart, "`paxos`", millis(REMOTE, "recovery", "ms"), ""));
-        table.add(row("", "without direct I/O", millis("paxos:direct=false", "recovery", "ms"), ""));
+        table.add(restart, "`paxos`", millis(REMOTE, "recovery", "ms"));
+        table.add("", "without direct I/O", millis("paxos:direct=false", "recovery", "ms"));
         String catchUp = "from restarting a follower until it has caught up";
-        table.add(row(catchUp, "`paxos`", millis(EMBEDDED, "catchup", "ms"), ""));
-        table.add(row("", "without direct I/O", millis("paxos:direct=false@embedded", "catchup", "ms"), ""));
-        return table;
+        table.add(catchUp, "`paxos`", millis(EMBEDDED, "catchup", "ms"));
+        table.add("", "without direct I/O", millis("paxos:direct=false@embedded", "catchup", "ms"));
+        return table.lines();
     }
 
     private List<String> links() throws IOException {
@@ -155,7 +154,7 @@ final class Report {
         Rounds soak = rounds("soak", REMOTE, "o10000");
         return List.of(format(
                 "In 30 minutes with %,.0f writes, the number of ballots after the first election was **%.0f**.",
-                soak.median(key("n")), soak.median(key("term")) - 1));
+                soak.median("n"), soak.median("term") - 1));
     }
 
     private String millis(String variant, String step, String name) throws IOException {
@@ -164,8 +163,8 @@ final class Report {
     }
 
     private List<String> profile() throws IOException {
-        List<String> table =
-                header("load", "system", "I/O", "journal", "preallocation", "apply", "JIT", "GC", "kernel");
+        MarkdownTable table =
+                new MarkdownTable("load", "system", "I/O", "journal", "preallocation", "apply", "JIT", "GC", "kernel");
         for (String[] load : new String[][] {
             {"writes, remote", "remote", "w512", ""},
             {"writes, embedded", "embedded", "w512", "@embedded"},
@@ -177,32 +176,20 @@ final class Report {
                 String title = system.equals("paxos") ? load[0] : "";
                 List<String> cells = new ArrayList<>(List.of(title, "`" + system + "`"));
                 for (Job job : List.of(Job.IO, Job.JOURNAL, Job.PREALLOCATION, Job.APPLY, Job.JIT, Job.GC)) {
-                    cells.add(format("%.1f", rounds.median(key(job.key()))));
+                    cells.add(format("%.1f", rounds.median(job.key())));
                 }
-                cells.add(format("%.1f", rounds.median(key(ThreadTimes.KERNEL))));
-                table.add(row(cells.toArray(String[]::new)));
+                cells.add(format("%.1f", rounds.median(ThreadTimes.KERNEL)));
+                table.add(cells.toArray());
             }
         }
-        return table;
+        return table.lines();
     }
 
     private static String latency(Rounds rounds) {
-        return format("%.2f / %.1f", rounds.median(P50) / 1e3, rounds.median(key("p99us")) / 1e3);
+        return format("%.2f / %.1f", rounds.median(P50) / 1e3, rounds.median("p99us") / 1e3);
     }
 
     private static String whole(double value) {
-        return Double.isNaN(value) ? "–" : format("%,.0f", value);
-    }
-
-    static List<String> header(String... titles) {
-        return new ArrayList<>(List.of(row(titles), "|---".repeat(titles.length) + "|"));
-    }
-
-    static String row(String... cells) {
-        return "| " + String.join(" | ", cells) + " |";
-    }
-
-    static String format(String pattern, Object... values) {
-        return String.format(Locale.ROOT, pattern, values);
+        return Double.isNaN(value) ? MarkdownTable.MISSING : format("%,.0f", value);
     }
 }

@@ -21,6 +21,12 @@ final class Results {
 
     final List<Map<String, String>> rows = new ArrayList<>();
 
+    void read(List<String> files) throws IOException {
+        for (String file : files) {
+            read(Path.of(file));
+        }
+    }
+
     void read(Path file) throws IOException {
         for (String line : Files.readAllLines(file)) {
             if (!line.isBlank()) {
@@ -31,7 +37,7 @@ final class Results {
         }
     }
 
-    private static Map<String, String> parse(String line) {
+    static Map<String, String> parse(String line) {
         Map<String, String> row = new LinkedHashMap<>();
         for (String pair : line.split(" ", 0)) {
             int eq = pair.indexOf('='); // A value may contain '=' (variant options), but a key never does.
@@ -52,22 +58,5 @@ final class Results {
 
     static void put(Map<String, String> row, String key, double value) {
         row.put(key, String.format(Locale.ROOT, "%.2f", value));
-    }
-
-    static double median(List<Map<String, String>> rows, String key) {
-        return new Rounds(rows).median(Rounds.key(key));
-    }
-
-    static double min(List<Map<String, String>> rows, String key) {
-        return values(rows, key)[0];
-    }
-
-    static double max(List<Map<String, String>> rows, String key) {
-        double[] v = values(rows, key);
-        return v[v.length - 1];
-    }
-
-    private static double[] values(List<Map<String, String>> rows, String key) {
-        return new Rounds(rows).sorted(Rounds.key(key));
     }
 }

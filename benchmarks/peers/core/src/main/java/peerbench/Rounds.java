@@ -2,9 +2,13 @@ package peerbench;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** The results of one workload (step) on one {@link Variant}, with one row for each round of the benchmark. */
 record Rounds(List<Map<String, String>> rows) {
@@ -15,14 +19,33 @@ record Rounds(List<Map<String, String>> rows) {
     static Rounds read(Path file, String variant, String step) throws IOException {
         Results results = new Results();
         results.read(file);
-        List<Map<String, String>> rows = results.rows.stream()
-                .filter(row ->
-                        row.get("variant").equals(variant) && row.get("step").equals(step))
-                .toList();
-        if (rows.isEmpty()) {
+        Rounds rounds = new Rounds(results.rows).where("variant", variant).where("step", step);
+        if (rounds.rows.isEmpty()) {
             throw new IOException(file + " has no result of " + variant + " for the step " + step);
         }
-        return new Rounds(rows);
+        return rounds;
+    }
+
+    /** Groups rows by the values of the given keys, in the order of their first appearance. */
+    static Collection<Rounds> group(List<Map<String, String>> rows, String... keys) {
+        Map<List<String>, Rounds> groups = new LinkedHashMap<>();
+        for (Map<String, String> row : rows) {
+            List<String> values = Stream.of(keys).map(row::get).toList();
+            groups.computeIfAbsent(values, k -> new Rounds(new ArrayList<>()))
+                    .rows
+                    .add(row);
+        }
+        return groups.values();
+    }
+
+    Rounds where(String key, String value) {
+        return new Rounds(
+                rows.stream().filter(row -> value.equals(row.get(key))).toList());
+    }
+
+    /** Returns a value that is the same in all rounds. */
+    String text(String key) {
+        return rows.get(0).get(key);
     }
 
     /** Returns the figure that is stored under a key; NaN for a row without that key. */
@@ -36,6 +59,18 @@ record Rounds(List<Map<String, String>> rows) {
 
     double median(Figure figure) {
         return quantile(sorted(figure), 0.5);
+    }
+
+    double median(String key) {
+        return median(key(key));
+    }
+
+    double min(String key) {
+        return sorted(key(key))[0];
+    }
+
+    double max(String key) {
+        return sorted(key(key))[rows.size() - 1];
     }
 
     /** Divides the figure of each round by the other variant's figure in the same round, and sorts the ratios. */

@@ -97,7 +97,7 @@ final class Steps extends Measurement {
         put(row, "cpuusop", cpu * 1e6 / ops);
         put(row, "allocbop", (s[1].allocated - s[0].allocated) / ops);
         put(row, "flushps", (s[1].disk.flushes() - s[0].disk.flushes()) / seconds);
-        put(row, "mbps", (s[1].disk.sectors() - s[0].disk.sectors()) * 512 / 1e6 / seconds);
+        put(row, "mbps", (s[1].disk.writtenBytes() - s[0].disk.writtenBytes()) / 1e6 / seconds);
         put(row, "rssmb", cluster.replicaRss());
         put(row, "othercpu", Math.max(0, (s[1].machineCpu - s[0].machineCpu - cpu - clientCpu) / seconds));
         s[1].threads.putSince(s[0].threads, ops, row);
@@ -111,7 +111,7 @@ final class Steps extends Measurement {
             double clientCpu,
             double machineCpu,
             double allocated,
-            Disk disk,
+            Kernel.Disk disk,
             ThreadTimes threads) {
         /**
          * Takes a sample. The load generator is too busy to be queried, so it prints its allocated bytes at the start
@@ -126,9 +126,9 @@ final class Steps extends Measurement {
                     System.nanoTime(),
                     c.replicaCpu(),
                     c.replicas.contains(c.loader) ? 0 : c.loader.cpuSeconds(),
-                    Proc.machineCpuSeconds() - c.relayCpu(),
+                    Kernel.machineCpuSeconds() - c.relayCpu(),
                     allocated,
-                    Disk.now(),
+                    Kernel.disk(),
                     new ThreadTimes(c.replicas));
         }
     }

@@ -1,15 +1,14 @@
 package peerbench;
 
-import static peerbench.Results.max;
-import static peerbench.Results.median;
+import static peerbench.MarkdownTable.format;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The table of a {@link Sweep}'s results for one variant: commands per second, with a row for each command size and a
@@ -23,7 +22,7 @@ final class Surface {
             Comparator.comparingInt(open -> open.equals(Sweep.LIMIT) ? Integer.MAX_VALUE : Integer.parseInt(open));
 
     private final String variant;
-    private final Map<Integer, Map<String, List<Map<String, String>>>> cells =
+    private final Map<Integer, Map<String, Rounds>> cells =
             new TreeMap<>(); // Keyed by size, then by outstanding requests.
 
     Surface(String variant) {
@@ -32,7 +31,8 @@ final class Surface {
 
     void add(Map<String, String> row) {
         cells.computeIfAbsent(Integer.parseInt(row.get("payload")), size -> new TreeMap<>(FEW_FIRST))
-                .computeIfAbsent(row.get("open"), open -> new ArrayList<>())
+                .computeIfAbsent(row.get("open"), open -> new Rounds(new ArrayList<>()))
+                .rows()
                 .add(row);
     }
 
@@ -42,36 +42,39 @@ final class Surface {
                 .distinct()
                 .sorted(FEW_FIRST)
                 .toList();
-        out.printf("%n%s: commands per second%n%n", variant);
-        out.println("| B | " + String.join(" open | ", columns) + " |");
-        out.println("|---|" + "---|".repeat(columns.size()));
+        String[] titles = Stream.concat(Stream.of("B"), columns.stream()).toArray(String[]::new);
+        for (int i = 1; i < titles.length - 1; i++) {
+            titles[i] += " open";
+        }
+        MarkdownTable table = new MarkdownTable(titles);
         cells.forEach((size, line) -> {
-            out.printf(Locale.ROOT, "| %,d |", size);
+            List<String> row = new ArrayList<>(List.of(format("%,d", size)));
             double best = 0;
             for (String open : columns) {
-                List<Map<String, String>> rounds = line.get(open);
-                out.print(rounds == null ? " – |" : " " + cell(open, rounds, best) + " |");
-                best = rounds == null ? best : Math.max(best, median(rounds, "ops"));
+                Rounds rounds = line.get(open);
+                row.add(rounds == null ? MarkdownTable.MISSING : cell(open, rounds, best));
+                best = rounds == null ? best : Math.max(best, rounds.median("ops"));
             }
-            out.println();
+            table.add(row.toArray());
         });
+        out.printf("%n%s: commands per second%n", variant);
+        table.print(out);
     }
 
-    private static String cell(String open, List<Map<String, String>> rounds, double best) {
-        double ops = median(rounds, "ops");
+    private static String cell(String open, Rounds rounds, double best) {
+        double ops = rounds.median("ops");
         List<String> remarks = new ArrayList<>();
         if (open.equals(Sweep.LIMIT)) {
-            remarks.add(String.format(Locale.ROOT, "%,.0f open", median(rounds, "outstanding")));
+            remarks.add(format("%,.0f open", rounds.median("outstanding")));
         }
         if (ops < best * (1 - LOSS)) {
-            remarks.add(String.format(Locale.ROOT, "**%.0f %% less**", 100 * (1 - ops / best)));
+            remarks.add(format("**%.0f %% less**", 100 * (1 - ops / best)));
         }
         for (String trouble : List.of("elections", "errors")) {
-            if (max(rounds, trouble) > 0) {
-                remarks.add(String.format(Locale.ROOT, "**%.0f %s**", max(rounds, trouble), trouble));
+            if (rounds.max(trouble) > 0) {
+                remarks.add(format("**%.0f %s**", rounds.max(trouble), trouble));
             }
         }
-        return String.format(Locale.ROOT, "%,.0f", ops)
-                + (remarks.isEmpty() ? "" : " (" + String.join(", ", remarks) + ")");
+        return format("%,.0f", ops) + (remarks.isEmpty() ? "" : " (" + String.join(", ", remarks) + ")");
     }
 }

@@ -1,141 +1,103 @@
 package peerbench;
 
-import static peerbench.Results.max;
-import static peerbench.Results.median;
-import static peerbench.Results.min;
+import static peerbench.MarkdownTable.Column.RUNS;
+import static peerbench.MarkdownTable.Column.median;
+import static peerbench.MarkdownTable.Column.spread;
+import static peerbench.MarkdownTable.Column.text;
+import static peerbench.MarkdownTable.Column.worst;
+import static peerbench.MarkdownTable.format;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import peerbench.MarkdownTable.Column;
 
 /** Prints medians over the rounds. */
 final class Table {
+    private static final Column STEP = text("step", "step");
+    private static final Column SYSTEM = text("system", "variant");
+    private static final Column VERSION = text("version", "version");
+    private static final List<Column> LOADS = List.of(
+            STEP,
+            new Column("B", rounds -> payload(rounds.rows().get(0))),
+            SYSTEM,
+            VERSION,
+            RUNS,
+            spread("ops/s", "ops", "%.0f"),
+            median("p50 us", "p50us", "%.0f"),
+            median("p99 us", "p99us", "%.0f"),
+            median("p99.9 us", "p999us", "%.0f"),
+            median("replica CPU (cores)", "cpu", "%.2f"),
+            median("CPU us/op", "cpuusop", "%.1f"),
+            median("allocated B/op", "allocbop", "%.0f"),
+            median("client CPU", "clientcpu", "%.2f"),
+            median("flushes/s", "flushps", "%.0f"),
+            new Column("flushes/op", rounds -> format("%.4f", rounds.median("flushps") / rounds.median("ops"))),
+            median("MB/s", "mbps", "%.1f"),
+            worst("RSS MiB, all replicas", "rssmb", "%.0f"),
+            worst("errors", "errors", "%.0f"),
+            new Column(
+                    "foreign CPU (min-max cores)",
+                    rounds -> format("%.2f-%.2f", rounds.min("othercpu"), rounds.max("othercpu"))));
+    private static final List<Column> TIMES =
+            List.of(STEP, SYSTEM, VERSION, RUNS, spread("ms, median", "ms", "%.0f"), new Column("more", Table::more));
+    private static final List<Column> STARTS = List.of(
+            SYSTEM,
+            VERSION,
+            RUNS,
+            median("first 10 s, ops/s", "first", "%.0f"),
+            median("13 to 17 s", "early", "%.0f"),
+            spread("warm", "warm", "%.0f"),
+            spread("13 to 17 s / warm", "ratio", "%.2f"),
+            spread("next leader / warm", "takeover", "%.2f"));
+
     private Table() {}
 
     static void print(List<Map<String, String>> rows, PrintStream out) {
-        Map<String, List<Map<String, String>>> loads = new TreeMap<>();
-        Map<String, List<Map<String, String>>> times = new TreeMap<>();
-        Map<String, List<Map<String, String>>> starts = new TreeMap<>();
+        Map<String, Rounds> loads = new TreeMap<>();
+        Map<String, Rounds> times = new TreeMap<>();
+        Map<String, Rounds> starts = new TreeMap<>();
         Map<String, Surface> surfaces = new TreeMap<>();
         for (Map<String, String> row : rows) {
-            if (row.get("step").equals("sweep")) {
+            String step = row.get("step");
+            if (step.equals("sweep")) {
                 surfaces.computeIfAbsent(row.get("variant"), Surface::new).add(row);
             } else {
-                String payload = row.getOrDefault("payload", "128");
-                (row.containsKey("ops") ? loads : row.get("step").equals("cold") ? starts : times)
-                        .computeIfAbsent(
-                                row.get("step") + "|" + payload + "|" + row.get("variant"), k -> new ArrayList<>())
+                String key = step + "|" + payload(row) + "|" + row.get("variant");
+                Map<String, Rounds> table = row.containsKey("ops") ? loads : step.equals("cold") ? starts : times;
+                table.computeIfAbsent(key, k -> new Rounds(new ArrayList<>()))
+                        .rows()
                         .add(row);
             }
         }
-        if (!loads.isEmpty()) {
-            out.println();
-            out.println(
-                    "| step | B | system | version | runs | ops/s (min-max) | p50 us | p99 us | p99.9 us | replica CPU (cores) | CPU us/op | allocated B/op | client CPU | flushes/s | flushes/op | MB/s | RSS MiB, all replicas | errors | foreign CPU (min-max cores) |");
-            out.println("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
-            loads.values().forEach(rounds -> load(rounds, out));
-        }
-        if (!times.isEmpty()) {
-            out.println();
-            out.println("| step | system | version | runs | ms, median (min-max) | more |");
-            out.println("|---|---|---|---|---|---|");
-            times.values().forEach(rounds -> time(rounds, out));
-        }
-        if (!starts.isEmpty()) {
-            out.println();
-            out.println(
-                    "| system | version | runs | first 10 s, ops/s | 13 to 17 s | warm (min-max) | 13 to 17 s / warm (min-max) | next leader / warm (min-max) |");
-            out.println("|---|---|---|---|---|---|---|---|");
-            starts.values().forEach(rounds -> start(rounds, out));
-        }
+        MarkdownTable.of(LOADS, loads.values()).print(out);
+        MarkdownTable.of(TIMES, times.values()).print(out);
+        MarkdownTable.of(STARTS, starts.values()).print(out);
         surfaces.values().forEach(surface -> surface.print(out));
     }
 
-    private static void load(List<Map<String, String>> rounds, PrintStream out) {
-        Map<String, String> any = rounds.get(0);
-        out.printf(
-                Locale.ROOT,
-                "| %s | %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.0f | %.2f | %.1f | %.0f | %.2f | %.0f | %.4f | %.1f | %.0f | %.0f | %.2f-%.2f |%n",
-                any.get("step"),
-                any.getOrDefault("payload", "128"),
-                any.get("variant"),
-                any.get("version"),
-                rounds.size(),
-                median(rounds, "ops"),
-                min(rounds, "ops"),
-                max(rounds, "ops"),
-                median(rounds, "p50us"),
-                median(rounds, "p99us"),
-                median(rounds, "p999us"),
-                median(rounds, "cpu"),
-                median(rounds, "cpuusop"),
-                median(rounds, "allocbop"),
-                median(rounds, "clientcpu"),
-                median(rounds, "flushps"),
-                median(rounds, "flushps") / median(rounds, "ops"),
-                median(rounds, "mbps"),
-                max(rounds, "rssmb"),
-                max(rounds, "errors"),
-                min(rounds, "othercpu"),
-                max(rounds, "othercpu"));
+    private static String payload(Map<String, String> row) {
+        return row.getOrDefault("payload", "128");
     }
 
-    private static void time(List<Map<String, String>> rounds, PrintStream out) {
-        Map<String, String> any = rounds.get(0);
-        String more = switch (any.get("step")) {
+    private static String more(Rounds rounds) {
+        return switch (rounds.text("step")) {
             case "recovery" ->
-                String.format(
-                        Locale.ROOT,
+                format(
                         "%s commands, %.0f MB on disk, empty start %.0f ms",
-                        any.get("count"),
-                        median(rounds, "databytes") / 1e6,
-                        median(rounds, "freshms"));
+                        rounds.text("count"), rounds.median("databytes") / 1e6, rounds.median("freshms"));
             case "catchup" ->
-                String.format(
-                        Locale.ROOT,
+                format(
                         "away for %s s at %s commands/s; p99 before %.0f us, meanwhile %.0f us, catching up %.0f us; %.0f errors",
-                        any.get("away"),
-                        any.get("rate"),
-                        median(rounds, "p99usbefore"),
-                        median(rounds, "p99usaway"),
-                        median(rounds, "p99uscatchup"),
-                        max(rounds, "errors"));
-            default -> String.format(Locale.ROOT, "longest gap %.0f ms", median(rounds, "gapms"));
+                        rounds.text("away"),
+                        rounds.text("rate"),
+                        rounds.median("p99usbefore"),
+                        rounds.median("p99usaway"),
+                        rounds.median("p99uscatchup"),
+                        rounds.max("errors"));
+            default -> format("longest gap %.0f ms", rounds.median("gapms"));
         };
-        out.printf(
-                Locale.ROOT,
-                "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %s |%n",
-                any.get("step"),
-                any.get("variant"),
-                any.get("version"),
-                rounds.size(),
-                median(rounds, "ms"),
-                min(rounds, "ms"),
-                max(rounds, "ms"),
-                more);
-    }
-
-    private static void start(List<Map<String, String>> rounds, PrintStream out) {
-        Map<String, String> any = rounds.get(0);
-        out.printf(
-                Locale.ROOT,
-                "| %s | %s | %d | %.0f | %.0f | %.0f (%.0f-%.0f) | %.2f (%.2f-%.2f) | %.2f (%.2f-%.2f) |%n",
-                any.get("variant"),
-                any.get("version"),
-                rounds.size(),
-                median(rounds, "first"),
-                median(rounds, "early"),
-                median(rounds, "warm"),
-                min(rounds, "warm"),
-                max(rounds, "warm"),
-                median(rounds, "ratio"),
-                min(rounds, "ratio"),
-                max(rounds, "ratio"),
-                median(rounds, "takeover"),
-                min(rounds, "takeover"),
-                max(rounds, "takeover"));
     }
 }

@@ -1,8 +1,5 @@
 package peerbench;
 
-import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -50,32 +47,13 @@ final class ThreadTimes {
     /** The key of the time that all jobs together spent in the kernel. */
     static final String KERNEL = "kernelusop";
 
-    private static final double MICROS_PER_TICK = 10_000;
+    private static final double MICROS_PER_TICK = 1e6 / Kernel.TICKS_PER_SECOND;
 
-    private record Ticks(Job job, long user, long kernel) {}
-
-    private final Map<Path, Ticks> threads = new HashMap<>();
+    private final Map<Path, Kernel.Task> threads = new HashMap<>();
 
     ThreadTimes(List<Proc> processes) {
         for (Proc process : processes) {
-            Path tasks = Path.of("/proc/" + process.process.pid(), "task");
-            try (DirectoryStream<Path> each = Files.newDirectoryStream(tasks)) {
-                each.forEach(this::read);
-            } catch (IOException e) {
-                // The process has exited.
-            }
-        }
-    }
-
-    private void read(Path thread) {
-        try {
-            String stat = Files.readString(thread.resolve("stat"));
-            int nameEnd = stat.lastIndexOf(')');
-            String[] fields = stat.substring(nameEnd + 2).split(" ", -1);
-            Job job = Job.of(stat.substring(stat.indexOf('(') + 1, nameEnd));
-            threads.put(thread, new Ticks(job, Long.parseLong(fields[11]), Long.parseLong(fields[12])));
-        } catch (IOException e) {
-            // The thread has exited.
+            Kernel.threads(process.process.pid()).forEach(thread -> threads.put(thread.directory(), thread));
         }
     }
 
@@ -83,9 +61,9 @@ final class ThreadTimes {
     void putSince(ThreadTimes earlier, double operations, Map<String, String> row) {
         Map<String, Long> used = new HashMap<>();
         threads.forEach((thread, now) -> {
-            Ticks before = earlier.threads.getOrDefault(thread, new Ticks(now.job(), 0, 0));
-            long kernel = now.kernel() - before.kernel();
-            used.merge(now.job().key(), now.user() - before.user() + kernel, Long::sum);
+            Kernel.Task before = earlier.threads.getOrDefault(thread, new Kernel.Task(thread, now.name(), 0, 0));
+            long kernel = now.kernelTicks() - before.kernelTicks();
+            used.merge(Job.of(now.name()).key(), now.userTicks() - before.userTicks() + kernel, Long::sum);
             used.merge(KERNEL, kernel, Long::sum);
         });
         for (Job job : Job.values()) {
