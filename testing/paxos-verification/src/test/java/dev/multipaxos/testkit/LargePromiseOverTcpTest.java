@@ -75,7 +75,7 @@ class LargePromiseOverTcpTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        Cluster.await(Duration.ofSeconds(300), condition);
+        Cluster.await(Duration.ofMinutes(5), condition);
     }
 
     private int leader() {
