@@ -44,6 +44,8 @@ public final class ServiceRequestHandler {
     }
 
     /**
+     * The components that the handler uses.
+     *
      * @param apply runs a task on the apply thread
      * @param service handles an encoded request on the apply thread, without throwing
      * @param payloadBytesMax the size of the largest request or response that every member accepts

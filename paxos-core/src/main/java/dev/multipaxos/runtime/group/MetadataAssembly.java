@@ -23,7 +23,7 @@ import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.RecoveredState;
 import org.jspecify.annotations.Nullable;
 
-/** Wires the services that keep their state in the group's metadata: locks, the change feed and automatic membership. */
+/** Wires the services that use the group's metadata: locks, the change feed and automatic membership. */
 final class MetadataAssembly {
     final LockService locks;
     final FeedService feed;

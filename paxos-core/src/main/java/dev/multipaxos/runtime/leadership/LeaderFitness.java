@@ -64,7 +64,7 @@ public final class LeaderFitness {
     private boolean offerIgnoresDistance;
     private long offeredNanos;
 
-    /** @param isBehind whether a backlog keeps this member from accepting values */
+    /** {@code isBehind} tells whether a backlog keeps this member from accepting values. */
     public LeaderFitness(
             Replica replica,
             AddressBook addresses,

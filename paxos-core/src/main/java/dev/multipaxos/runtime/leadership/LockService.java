@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * for all lock commands. Owned by the event loop, except for {@link #serve}.
  */
 public final class LockService {
-    /** @param requestBudget a budget that the application's calls do not use */
+    /** {@code requestBudget} is a budget that the application's calls do not use. */
     public record Parts(
             GroupLocks locks,
             ClusterFeatureLevels levels,

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AutomaticMembership {
 
-    /** @param executedMembers returns the membership according to the executed slots, on any thread */
+    /** {@code executedMembers} returns the membership according to the executed slots, on any thread. */
     public record Parts(
             Replica replica,
             MemberChanges changes,
