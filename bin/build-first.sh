@@ -38,9 +38,8 @@ build_jar() {
 # build_classes MODULE: compiles the module, and sets $classpath.
 build_classes() {
   local target="$home/$1/target"
-  build_first "$target/runtime.classpath" '*/src/test' "$1" compile "$write_classpath" \
-    -Dmdep.includeScope=runtime -Dmdep.outputFile=target/runtime.classpath
-  classpath="$target/classes:$(cat "$target/runtime.classpath")"
+  build_first "$target/run.classpath" '*/src/test' "$1" compile "$write_classpath" -Dmdep.outputFile=target/run.classpath
+  classpath="$target/classes:$(cat "$target/run.classpath")"
 }
 
 # build_test_classes MODULE: compiles the module and its tests, and sets $classpath.
@@ -48,6 +47,6 @@ build_test_classes() {
   local target="$home/$1/target"
   [ -d "$target/test-classes" ] || rm -f "$target/test.classpath"
   build_first "$target/test.classpath" '*/src/test/resources' "$1" test-compile "$write_classpath" \
-    -Dmdep.includeScope=test -Dmdep.outputFile=target/test.classpath
+    -Dmdep.outputFile=target/test.classpath
   classpath="$target/test-classes:$target/classes:$(cat "$target/test.classpath")"
 }

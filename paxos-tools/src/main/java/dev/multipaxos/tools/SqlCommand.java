@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import static dev.multipaxos.tools.CommandFailed.FAILED;
 import static dev.multipaxos.tools.CommandFailed.UNAVAILABLE;
 import static dev.multipaxos.tools.CommandFailed.USAGE;
+import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.SqlException;
@@ -132,7 +133,8 @@ public final class SqlCommand implements Callable<Integer> {
     /** Creates the command line. If the input is a terminal, the shell prompts, and continues after errors. */
     static CommandLine commandLine(String name, InputStream in, boolean isTerminal, PrintWriter out, PrintWriter err) {
         CommandLine line = new CommandLine(new SqlCommand(in, isTerminal)).setCommandName(name);
-        CommandSpec export = line.getSubcommands().get("export-backup").getCommandSpec();
+        CommandSpec export =
+                requireNonNull(line.getSubcommands().get("export-backup")).getCommandSpec();
         export.options().stream().filter(OptionSpec::inherited).toList().forEach(export::remove); // It needs no TLS.
         // An annotation would clash with the option that this command inherits when Paxos lists it.
         line.getCommandSpec()
