@@ -38,7 +38,8 @@ build_jar() {
 # build_classes MODULE: compiles the module, and sets $classpath.
 build_classes() {
   local target="$home/$1/target"
-  build_first "$target/run.classpath" '*/src/test' "$1" compile "$write_classpath" -Dmdep.outputFile=target/run.classpath
+  build_first "$target/run.classpath" '*/src/test' "$1" compile "$write_classpath" \
+    -Dmdep.outputFile=target/run.classpath
   classpath="$target/classes:$(cat "$target/run.classpath")"
 }
 
