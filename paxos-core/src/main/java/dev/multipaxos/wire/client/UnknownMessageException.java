@@ -1,6 +1,5 @@
 package dev.multipaxos.wire.client;
 
-import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.WireException;
 
 /**
@@ -14,7 +13,7 @@ public final class UnknownMessageException extends WireException {
     private final long id;
 
     UnknownMessageException(int kind, long id) {
-        super(String.valueOf(HeaderFields.unknownKind("message", kind).getMessage()), null);
+        super("message " + kind + " is of an unknown kind; the sender may be newer", null);
         this.kind = kind;
         this.id = id;
     }
