@@ -1,6 +1,5 @@
 package dev.multipaxos.wire;
 
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +17,8 @@ public final class RefusalTexts {
     private static final String NOT_JOINED = " has an empty directory and has not joined its cluster yet";
     private static final String STARTING = " is starting; try again";
     private static final String SAME_ADDRESS = " at the same address; otherwise check the members' addresses";
-    private static final Pattern NOT_READY = Pattern.compile(
-            "(it refused the connection: )?(\\S+" + NOT_JOINED + "(: .*)?|the node at \\S+" + STARTING + ")");
+    private static final String NOT_READY_REGEX =
+            "(it refused the connection: )?(\\S+" + NOT_JOINED + "(: .*)?|the node at \\S+" + STARTING + ")";
 
     private RefusalTexts() {}
 
@@ -42,7 +41,7 @@ public final class RefusalTexts {
 
     /** {@return the code of a failed connection, whose text either side has reported} */
     public static ErrorCode codeOfConnection(String text) {
-        if (text.endsWith(SAME_ADDRESS) || NOT_READY.matcher(text).matches()) {
+        if (text.endsWith(SAME_ADDRESS) || text.matches(NOT_READY_REGEX)) {
             return ErrorCode.TRANSIENT;
         } else if (text.equals(SHUTTING_DOWN)) {
             return ErrorCode.SHUTTING_DOWN;
