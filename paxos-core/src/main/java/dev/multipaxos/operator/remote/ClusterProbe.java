@@ -4,6 +4,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
@@ -302,7 +303,7 @@ public final class ClusterProbe {
                 String address, @Nullable Response response, @Nullable Throwable failure, boolean isRelayed) {
             String why = failure == null ? "" : Waits.reason(address, failure);
             if (failure != null) {
-                errorCodes.addAll(ErrorCode.attachedTo(Objects.requireNonNullElse(failure.getCause(), failure)));
+                errorCodes.addAll(ErrorCode.attachedTo(Completions.unwrap(failure)));
             }
             return arrivals.add(
                     new Arrival(response == null ? new Response(address, null, null, why) : response, isRelayed));

@@ -16,6 +16,7 @@ final class LeakCheckExclusions {
 
     private static final String FIELDS = """
             # positions and progress in the log and in the journal
+            runtime.group.AdminService handlers
             core.Compaction owedFrom
             core.Learner executed handedOut
             core.Proposer resendBelow slotIn
