@@ -21,7 +21,7 @@ final class SteadyLeader {
         cluster.start(2);
         cluster.timing = usual;
         cluster.start(3);
-        Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+        Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), cluster.node(3));
         Cluster.await(() -> cluster.node(3)
                 .transferLeadership(1)
                 .handle((leader, refused) -> refused == null && leader == 1)

@@ -59,7 +59,7 @@ class LockConnectionTest {
     }
 
     private PaxosClient<String, String> client(PaxosNode<String, String> node) {
-        Cluster.awaitFounded(node);
+        Cluster.awaitBootstrapped(node);
         return PaxosClient.builder(Codec.utf8(), Codec.utf8())
                 .servers(advertised)
                 .deadline(LONG)

@@ -395,7 +395,7 @@ class LocksTest {
                     .transport(network.transport(id))
                     .start()));
         }
-        Cluster.awaitFounded(nodes.toArray(PaxosNode<?, ?>[]::new));
+        Cluster.awaitBootstrapped(nodes.toArray(PaxosNode<?, ?>[]::new));
         await(() -> nodes.get(0).status().leader() != 0);
         int leader = Math.max(1, nodes.get(0).status().leader());
         FencedLock first = keep(Locks.builder(nodes.get(leader - 1))

@@ -177,7 +177,7 @@ class PaxosMetricsTest {
                     }
                 });
             }
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), cluster.node(3));
             cluster.node(1).propose(1L).join();
             int leader = cluster.awaitLeader();
             int slow = leader % 3 + 1;

@@ -130,7 +130,7 @@ class RocksNodesTest {
     @Test
     @Tag("slow")
     void a_member_with_a_corrupt_store_stops_and_is_rebuilt_after_the_store_is_deleted() throws IOException {
-        Cluster.awaitFounded(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
+        Cluster.awaitBootstrapped(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
         node(1).propose("fill 0 500").join();
         passLog(node(1), tables.values());
         close(); // If node 3 lagged, a running member would send it a snapshot that replaces the corrupt file.

@@ -15,7 +15,10 @@ import dev.multipaxos.spi.Transport;
  * @param <R> the result type
  */
 public interface GroupConfig<C, R> {
-    /** {@return the options} A group on a host has the host's options, with its own ids, storage and transport. */
+    /**
+     * {@return the options} A group on a host has the host's options, with its own ids, storage and transport, and
+     * without addresses.
+     */
     MemberOptions options();
 
     StateMachine<C, R> stateMachine();

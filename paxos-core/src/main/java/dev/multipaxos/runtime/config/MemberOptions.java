@@ -134,7 +134,7 @@ public final class MemberOptions implements Cloneable {
         return joinConfig != null ? joinConfig.address() : initialMember().address();
     }
 
-    /** {@return the member's zone; empty if none is configured} */
+    /** {@return a node's zone; empty if none is configured} A host's zone is in its {@code HostSettings}. */
     public String memberZone() {
         return joinConfig != null ? joinConfig.zone() : initialMember().zone();
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.util.GuardedFuture;
+import dev.multipaxos.util.Threads;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,9 @@ public final class ApplicationCode {
      * application's own frames.
      */
     private static final List<String> JDK = List.of("java.", "javax.", "jdk.", "sun.", "com.sun.");
+
+    /** The classes in which both the library and an application may wait. */
+    private static final List<String> WAITS = List.of(GuardedFuture.class.getName(), Threads.class.getName());
 
     private static final List<String> LIBRARY = List.of(
             "dev.multipaxos.core.",
@@ -35,7 +39,7 @@ public final class ApplicationCode {
     public static @Nullable StackTraceElement where(Thread thread) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             String type = frame.getClassName();
-            if (type.equals(GuardedFuture.class.getName()) || JDK.stream().anyMatch(type::startsWith)) {
+            if (WAITS.contains(type) || JDK.stream().anyMatch(type::startsWith)) {
                 continue; // this frame counts as part of the code that called it
             }
             return LIBRARY.stream().anyMatch(type::startsWith) ? null : frame;

@@ -148,6 +148,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         MemberOptions options = host.settings().options().with(copy -> {
             copy.id = own.member();
             copy.group = id;
+            copy.membership = null;
+            copy.joinConfig = null;
+            copy.bind = null;
             copy.storage = storage;
             copy.transport = new GroupTransport(host.self(), id, host.transport());
             copy.limits = limits;

@@ -120,7 +120,7 @@ class ClosedLeadersTest {
                 long micros = load.end();
                 reporter.publishEntry("longest gap between responses while node " + id + " was closed", micros + " µs");
                 cluster.start(id);
-                Cluster.awaitFounded(cluster.node(id));
+                Cluster.awaitBootstrapped(cluster.node(id));
                 cluster.awaitLeader();
             }
         }

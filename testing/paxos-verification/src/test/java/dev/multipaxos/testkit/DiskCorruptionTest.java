@@ -2,7 +2,7 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
 import static dev.multipaxos.testkit.SnapshotSupport.recordSnapshots;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -183,7 +183,7 @@ class DiskCorruptionTest {
         PaxosNode<Long, Long> two = start(cluster, 2);
         PaxosNode<Long, Long> three = start(cluster, 3);
         propose(three, 20);
-        awaitFounded(one, two);
+        awaitBootstrapped(one, two);
         MemoryStorage left = disks[3].disk.crash();
         three.close();
         disks[3].disk = left;

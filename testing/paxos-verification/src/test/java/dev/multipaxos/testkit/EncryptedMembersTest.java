@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static dev.multipaxos.testkit.SnapshotSupport.SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -52,7 +52,7 @@ class EncryptedMembersTest {
             cluster.start(1, encrypted(1));
             cluster.start(2, encrypted(2));
             cluster.start(3, plain(3));
-            awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            awaitBootstrapped(cluster.node(1), cluster.node(2), cluster.node(3));
             add(cluster.node(1), 1);
             cluster.node(2).close();
             add(cluster.node(1), 150);

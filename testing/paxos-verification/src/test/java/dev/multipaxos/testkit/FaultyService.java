@@ -76,7 +76,7 @@ final class FaultyService implements AutoCloseable {
             disks[id] = new MemoryStorage();
             start(id);
         }
-        Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
+        Cluster.awaitBootstrapped(nodes.values().toArray(PaxosNode[]::new));
     }
 
     private void start(int id) {

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -255,7 +255,7 @@ class FinishKeyRotationTest {
         PaxosNode<String, String> one = start(note(new Note()), 1, THREE, encrypted(1));
         PaxosNode<String, String> two = start(note(new Note()), 2, THREE, encrypted(2));
         PaxosNode<Void, Void> witness = start(PaxosNode.witness(), 3, THREE, encrypted(3));
-        awaitFounded(one, two, witness);
+        awaitBootstrapped(one, two, witness);
         one.propose("first", LONG).join();
         supply(1, 2);
 

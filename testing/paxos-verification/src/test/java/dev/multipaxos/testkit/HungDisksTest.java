@@ -115,7 +115,7 @@ class HungDisksTest {
                 disks.add(new Hanging(cluster.disk(id)));
                 cluster.start(id, disks.get(id - 1).storage());
             }
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), cluster.node(3));
             int leader = cluster.awaitLeader();
             PaxosNode<Long, Long> hung = cluster.node(leader);
             for (int i = 0; i < 100; i++) {

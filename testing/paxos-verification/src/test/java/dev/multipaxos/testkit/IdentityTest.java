@@ -201,7 +201,7 @@ class IdentityTest {
         PaxosNode<Long, Long> one = cluster.start(1);
         PaxosNode<Long, Long> two = cluster.start(2);
         assertServes(cluster.start(3, directory("node")), 1);
-        Cluster.awaitFounded(one, two);
+        Cluster.awaitBootstrapped(one, two);
     }
 
     private void copy(String from, String to) {
@@ -278,7 +278,7 @@ class IdentityTest {
             PaxosNode<Long, Long> one = cluster.start(1, directory("one"));
             PaxosNode<Long, Long> two = cluster.start(2);
             assertServes(cluster.start(3, directory("three")), 1);
-            Cluster.awaitFounded(one, two);
+            Cluster.awaitBootstrapped(one, two);
             List.of(1, 3, 2).forEach(node -> stop(cluster, node));
             copy("one", "copy-of-one");
             copy("three", "copy-of-three");

@@ -146,7 +146,7 @@ class IdleTimersTest {
     @Test
     void a_timer_fires_after_a_leader_change() throws Exception {
         startAll();
-        Cluster.awaitFounded(node(1), node(2), node(3));
+        Cluster.awaitBootstrapped(node(1), node(2), node(3));
         node(1).propose(1_000L, LONG).join();
         AtomicInteger leader = new AtomicInteger();
         Cluster.await(() -> {

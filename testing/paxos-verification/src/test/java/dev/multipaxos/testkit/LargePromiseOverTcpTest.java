@@ -143,7 +143,7 @@ class LargePromiseOverTcpTest {
                     .start();
         }
         // A member never votes if its disk blocks during the bootstrap.
-        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]);
+        Cluster.awaitBootstrapped(nodes[1], nodes[2], nodes[3]);
     }
 
     /** Proposes all values and waits until every member holds them. {@return whether the node is still the leader} */

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
 import static dev.multipaxos.testkit.SnapshotSupport.recordSnapshots;
 import static dev.multipaxos.testkit.SnapshotSupport.store;
@@ -125,7 +125,7 @@ class LostSnapshotsTest {
         }
         increment(cluster.node(1));
         await(() -> cluster.counter(3).sum == 1);
-        awaitFounded(cluster.node(1), cluster.node(2));
+        awaitBootstrapped(cluster.node(1), cluster.node(2));
         cluster.crash(3);
         for (int i = 0; i < 20; i++) {
             increment(cluster.node(1));

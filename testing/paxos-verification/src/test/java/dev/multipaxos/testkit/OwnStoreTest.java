@@ -2,7 +2,7 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static dev.multipaxos.testkit.SnapshotSupport.SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -212,7 +212,7 @@ class OwnStoreTest {
             MemoryStorage left;
             try (PaxosNode<Long, Long> three = start(3, none(), disks[2])) {
                 three.propose(1L, LONG).join();
-                awaitFounded(one, two);
+                awaitBootstrapped(one, two);
                 left = disks[2].crash();
             }
             for (int i = 0; i < 100; i++) {
@@ -244,7 +244,7 @@ class OwnStoreTest {
                     three.propose(1L, LONG).join();
                 }
                 await(() -> disks[2].trimmedUpTo(1) > 50);
-                awaitFounded(one, two);
+                awaitBootstrapped(one, two);
                 left = disks[2].crash();
             }
             DurableCounter lost = lost();
@@ -269,7 +269,7 @@ class OwnStoreTest {
                 three.propose(1L, LONG).join();
             }
             long slot = three.snapshot().join();
-            awaitFounded(one, two);
+            awaitBootstrapped(one, two);
             // Keep pace with the disk, so that the log stays too short for a second trim, which deletes the snapshot.
             while (disks[2].trimmedUpTo(1) <= slot) {
                 long position = disks[2].durablePosition();

@@ -107,7 +107,7 @@ class RequestServiceTest {
             timing = timing.withElectionTimeout(Duration.ofSeconds(2));
         }
         IntStream.rangeClosed(1, size).forEach(id -> start(id, size));
-        Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
+        Cluster.awaitBootstrapped(nodes.values().toArray(PaxosNode[]::new));
         await(() -> nodes.keySet().stream().allMatch(id -> link(id).isEnabled()));
         int leader = Integer.parseInt(call(1, "leader").join().substring("node ".length()));
         await(() -> nodes.values().stream().allMatch(node -> node.status().leader() == leader));

@@ -80,7 +80,7 @@ final class Service<C, R> implements AutoCloseable {
         for (int id = 1; id <= 3; id++) {
             nodes.add(started(id, TIMING));
         }
-        Cluster.awaitFounded(node(1), node(2), node(3));
+        Cluster.awaitBootstrapped(node(1), node(2), node(3));
     }
 
     private PaxosNode<C, R> started(int id, Timing timing) {

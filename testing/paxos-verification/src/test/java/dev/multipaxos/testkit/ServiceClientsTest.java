@@ -44,7 +44,7 @@ class ServiceClientsTest {
                     .transport(transports.get(id - 1))
                     .start());
         }
-        Cluster.awaitFounded(nodes.toArray(PaxosNode[]::new));
+        Cluster.awaitBootstrapped(nodes.toArray(PaxosNode[]::new));
         nodes.get(0).propose("ready", LONG).join();
         Messages messages = new Messages();
         Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, 1));

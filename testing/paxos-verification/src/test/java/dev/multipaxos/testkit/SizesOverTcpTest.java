@@ -79,7 +79,7 @@ class SizesOverTcpTest {
     void commands_of_boundary_sizes_are_echoed_intact_and_reach_a_member_that_was_offline() throws Exception {
         try (Service<Bytes, Bytes> service = new Service<>(Echo::new, id -> Codec.bytes(), Codec.bytes())) {
             service.awaitLeader();
-            Cluster.awaitFounded(service.nodes.toArray(PaxosNode[]::new));
+            Cluster.awaitBootstrapped(service.nodes.toArray(PaxosNode[]::new));
             service.without(3, () -> {
                 for (int bytes : sizes()) {
                     assertThat(service.client.propose(random(bytes)).join())

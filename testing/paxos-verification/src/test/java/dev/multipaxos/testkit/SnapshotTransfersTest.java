@@ -2,7 +2,7 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
-import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.fixtures.Cluster.awaitBootstrapped;
 import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -117,7 +117,7 @@ class SnapshotTransfersTest {
         start(3);
         propose(one, 20);
         await(() -> cluster.counter(3).sum == 20);
-        awaitFounded(one, two);
+        awaitBootstrapped(one, two);
         cluster.crash(3);
         propose(one, 200);
         await(() -> cluster.counter(2).sum == 220);

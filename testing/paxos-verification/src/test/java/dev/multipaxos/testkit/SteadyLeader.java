@@ -43,7 +43,7 @@ final class SteadyLeader {
         PaxosNode<C, R> one = member.apply(1, patient);
         PaxosNode<C, R> two = member.apply(2, patient);
         try (PaxosNode<C, R> firstLeader = member.apply(3, usual)) {
-            Cluster.awaitFounded(one, two, firstLeader);
+            Cluster.awaitBootstrapped(one, two, firstLeader);
             Cluster.await(() -> firstLeader
                     .transferLeadership(LEADER)
                     .handle((leader, refused) -> refused == null && leader == LEADER)

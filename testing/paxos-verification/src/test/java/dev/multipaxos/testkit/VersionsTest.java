@@ -177,7 +177,7 @@ class VersionsTest {
 
     private void bootstrap(int version) {
         IntStream.rangeClosed(1, members.members().size()).forEach(id -> start(id, version));
-        Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
+        Cluster.awaitBootstrapped(nodes.values().toArray(PaxosNode[]::new));
     }
 
     private long versionAt(int id) {

@@ -65,7 +65,7 @@ class WitnessTest {
         cluster.start(1);
         cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), witness);
             int leader = cluster.awaitLeader();
             assertThat(get(cluster.node(leader).propose(5L))).isEqualTo(5);
             cluster.crash(leader);
@@ -84,7 +84,7 @@ class WitnessTest {
         cluster.start(1);
         cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), witness);
             get(cluster.node(1).propose(1L));
             cluster.crash(2);
             fill(cluster.node(1));
@@ -109,7 +109,7 @@ class WitnessTest {
         cluster.start(2);
         long slot;
         try (PaxosNode<Void, Void> witness = startWitness()) {
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), witness);
             fill(cluster.node(1));
             Cluster.await(() -> witness.status().snapshot().slot() > 0);
             slot = witness.status().snapshot().slot();
@@ -136,7 +136,7 @@ class WitnessTest {
         cluster.start(1);
         cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
-            Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
+            Cluster.awaitBootstrapped(cluster.node(1), cluster.node(2), witness);
             get(cluster.node(1).propose(1L));
             assertThatThrownBy(() -> witness.propose(null).join())
                     .hasStackTraceContaining("is a witness")

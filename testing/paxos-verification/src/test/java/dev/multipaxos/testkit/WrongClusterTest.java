@@ -186,7 +186,7 @@ class WrongClusterTest {
         PaxosNode<Long, Long> first = nodes.member("1", 1, new Counter(), 1, 2, 3);
         PaxosNode<Long, Long> second = nodes.member("2", 2, new Counter(), 1, 2, 3);
         try (PaxosNode<Long, Long> third = third("3")) {
-            Cluster.awaitFounded(first, second, third);
+            Cluster.awaitBootstrapped(first, second, third);
             third.propose(1L).join();
         }
         copy("3");

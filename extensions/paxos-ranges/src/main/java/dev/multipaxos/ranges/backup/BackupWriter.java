@@ -42,7 +42,7 @@ public final class BackupWriter implements Closeable {
     private final @Nullable MasterKey key;
     private @Nullable RecordCipher cipher;
 
-    /** @param keys the keys, or null for an unencrypted file */
+    /** Starts a file, which is unencrypted if the keys are null. */
     public BackupWriter(Path file, @Nullable BackupKeys keys) throws IOException {
         Path parent = file.toAbsolutePath().getParent();
         if (parent == null || Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

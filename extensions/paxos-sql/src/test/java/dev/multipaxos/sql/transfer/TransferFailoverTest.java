@@ -78,7 +78,7 @@ class TransferFailoverTest {
 
     /** Waits until bootstrap is complete. If a member stopped earlier, the other members would wait for it. */
     private void awaitBootstrap() {
-        members.forEach(member -> Cluster.awaitFounded(member.node()));
+        members.forEach(member -> Cluster.awaitBootstrapped(member.node()));
     }
 
     @Test

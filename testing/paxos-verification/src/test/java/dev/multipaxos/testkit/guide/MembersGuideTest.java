@@ -58,7 +58,7 @@ class MembersGuideTest {
         try (PaxosNode<Lockers.Take, String> one = startInitialMember(1);
                 PaxosNode<Void, Void> witness = witness(FOUNDERS, new MemoryStorage(), network.transport(3))) {
             one.propose(new Lockers.Take(7, "ann", 3_600)).join();
-            Cluster.awaitFounded(witness);
+            Cluster.awaitBootstrapped(witness);
             two.close();
             assertThat(one.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
             Cluster.await(() -> witness.status().leader() == 1);
@@ -76,7 +76,7 @@ class MembersGuideTest {
                 nodes.add(startInitialMember(id));
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
-            nodes.forEach(Cluster::awaitFounded);
+            nodes.forEach(Cluster::awaitBootstrapped);
             nodes.get(2).close();
             nodes.add(join(
                     "lockers-4:4",

@@ -50,7 +50,7 @@ class ZonesGuideTest {
                         .start());
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
-            nodes.forEach(Cluster::awaitFounded);
+            nodes.forEach(Cluster::awaitBootstrapped);
             nodes.subList(0, 3).forEach(PaxosNode::close);
             PaxosNode<Lockers.Take, String> node = nodes.get(3);
             assertThat(node.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
