@@ -11,9 +11,11 @@ fi
 
 # build_first BUILT UNUSED MODULE ARGUMENTS...: runs Maven for MODULE if the file BUILT is missing, or older than any
 # POM or source. Paths that match UNUSED are ignored. Maven knows which modules MODULE needs, and skips unchanged code.
+# If PAXOS_BUILT is set, an existing file is always used.
 build_first() {
   local built="$1" unused="$2" module="$3"
   shift 3
+  [ -z "${PAXOS_BUILT:-}" ] || [ ! -f "$built" ] || return 0
   if [ -f "$built" ] && [ -z "$(cd "$home" && find pom.xml paxos-* extensions examples testing \
     \( -name target -o -path "$unused" \) -prune -o \
     -type f \( -name pom.xml -o -path '*/src/*' \) -newer "$built" -print | head -n 1)" ]; then

@@ -7,6 +7,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{24} - %msg%n</pattern>
     </encoder>
   </appender>
+  <logger name="dev.multipaxos" level="${kv.log:-ERROR}"/>
   <root level="ERROR">
     <appender-ref ref="STDERR"/>
   </root>

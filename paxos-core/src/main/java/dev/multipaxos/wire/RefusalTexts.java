@@ -3,9 +3,9 @@ package dev.multipaxos.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only class that recognizes a refusal by its text. Two kinds of refusal have no {@link ErrorCode}: a response of
- * an earlier version, and a refused connection, because the public transport interface passes only a text. The texts
- * must not change, because earlier versions match them too.
+ * The only class that recognizes a refusal by its text. Three kinds of refusal have no {@link ErrorCode}: a response of
+ * an earlier version, a refused connection and a request that a codec cannot decode. The public interfaces of
+ * transports and codecs pass only a text. The texts must not change, because earlier versions match them too.
  */
 public final class RefusalTexts {
     /** The reason with which a member closes its clients' connections in an orderly stop. */

@@ -127,6 +127,10 @@ public final class SqlCommand implements Callable<Integer> {
     /** {@return the TLS settings; null for plain TCP} */
     @Nullable
     Tls tls() {
+        if (tlsOptions.mixesKeyStoreAndPem()) {
+            throw new CommandFailed(
+                    USAGE, "TLS needs either --certificate, --key and --trust, or --key-store and --password-file");
+        }
         return tlsOptions.over(Map.of());
     }
 

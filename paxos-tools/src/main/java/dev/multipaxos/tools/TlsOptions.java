@@ -96,6 +96,11 @@ final class TlsOptions {
         }
     }
 
+    /** {@return whether the command line has both options for a key store and options for PEM files} */
+    boolean mixesKeyStoreAndPem() {
+        return (keyStore != null || passwordFile != null) && (certificate != null || key != null || trust != null);
+    }
+
     private static @Nullable Tls tlsFiles(Map<String, Setting> settings) {
         Setting store = settings.get(KEY_STORE);
         if (store != null) {

@@ -251,6 +251,15 @@ class SqlCommandTest {
     }
 
     @Test
+    void a_key_store_together_with_a_pem_file_is_refused() {
+        Output output =
+                run("", false, server.address(), "--key-store=k", "--password-file=p", "--trust=ca.pem", "SELECT 1");
+
+        assertThat(output.code()).isEqualTo(2);
+        assertThat(output.err()).contains("TLS needs either");
+    }
+
+    @Test
     void an_invalid_command_line_exits_with_code_2_and_advice() {
         for (Output output : List.of(
                 run("", false),

@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** Serves metrics to Prometheus without a web framework. The guide's metrics page shows this code. */
+/** Serves metrics to Prometheus without a web framework. */
 final class MetricsServer {
 
     private MetricsServer() {}

@@ -329,7 +329,7 @@ public record AdminClient(
             return new PaxosException.Unavailable(
                     member + ": this is a standalone node, which has no named groups. Only hosts have them");
         }
-        return code.attachTo(failure);
+        return code == ErrorCode.TLS ? code.attachTo(failure) : failure;
     }
 
     public static PaxosException refusal(String member, AdminResponse response) {

@@ -20,6 +20,7 @@ import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -428,7 +429,7 @@ final class ClientQueries {
 
         @Override
         public void reject(String why) {
-            end(Status.QUERY_FAILED, clipped(why), 0, ErrorCode.OTHER);
+            end(Status.QUERY_FAILED, clipped(why), 0, RefusalTexts.codeOfResponse(ErrorCode.NONE, why));
         }
 
         @Override

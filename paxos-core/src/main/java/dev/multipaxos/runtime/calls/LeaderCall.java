@@ -6,6 +6,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.util.RetryGuard;
+import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.RefusalTexts;
 import java.util.Objects;
 
 /**
@@ -57,7 +59,8 @@ public final class LeaderCall<R> extends Call<R> {
 
     /** Fails the call because the service could not handle it. Any thread may call this. */
     void onFailure(String why) {
-        fail(new PaxosException.QueryFailed("the request to the leader failed: " + why));
+        fail(RefusalTexts.codeOfResponse(ErrorCode.NONE, why)
+                .attachTo(new PaxosException.QueryFailed("the request to the leader failed: " + why)));
     }
 
     @Override

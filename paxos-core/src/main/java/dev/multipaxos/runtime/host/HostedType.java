@@ -7,7 +7,6 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.config.MemberOptions;

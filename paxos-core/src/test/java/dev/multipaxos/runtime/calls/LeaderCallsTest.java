@@ -9,6 +9,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
@@ -101,6 +102,17 @@ class LeaderCallsTest {
         respond(3, Status.OK);
         assertThat(call).isCompletedWithValue("text");
         assertThat(budget.bytes()).isZero();
+    }
+
+    @Test
+    void a_request_that_the_codec_of_the_leader_does_not_know_fails_as_unsupported() {
+        calls.leaderChanged(2);
+        CompletableFuture<String> call = call();
+
+        Bytes why = Bytes.utf8("not a valid request to a SQL database, or one from a later version of paxos-sql");
+        calls.onResponse(2, new ServiceResponse(FIRST_ID, Status.FAILED, why));
+
+        assertThatThrownBy(() -> call.getNow("")).cause().matches(ErrorCode.UNSUPPORTED::isAttachedTo);
     }
 
     @Test
