@@ -16,7 +16,6 @@ final class LeakCheckExclusions {
 
     private static final String FIELDS = """
             # positions and progress in the log and in the journal
-            runtime.group.AdminService handlers
             core.Compaction owedFrom
             core.Learner executed handedOut
             core.Proposer resendBelow slotIn
@@ -41,6 +40,7 @@ final class LeakCheckExclusions {
             storage.format.SlotIndex *
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
+            runtime.group.AdminService handlers
             PaxosNode$Builder *
             runtime.config.MemberOptions *
             runtime.calls.Batcher grownBytesMax slotsInFlightMax
