@@ -29,8 +29,8 @@ public final class SqlClient implements AutoCloseable {
     private final Sessions sessions;
     private final CertifiedClient certified;
 
-    private SqlClient(PaxosClient<Request, Reply> client) {
-        this.client = client;
+    private SqlClient(PaxosClient.Builder<Request, Reply> builder) {
+        this.client = builder.start();
         this.sessions = new Sessions(new RemoteEndpoint(client));
         this.certified = new CertifiedClient(client);
     }
@@ -56,7 +56,7 @@ public final class SqlClient implements AutoCloseable {
     public static SqlClient connect(Consumer<PaxosClient.Builder<?, ?>> settings) {
         PaxosClient.Builder<Request, Reply> builder = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS);
         settings.accept(builder);
-        return new SqlClient(builder.start());
+        return new SqlClient(builder);
     }
 
     /**

@@ -48,8 +48,8 @@ public final class SqlDatabase implements AutoCloseable {
     private final Sessions sessions;
     private final Transactions transactions;
 
-    private SqlDatabase(PaxosNode<Request, Reply> node, SqlStateMachine machine) {
-        this.node = node;
+    private SqlDatabase(PaxosNode.Builder<Request, Reply> builder, SqlStateMachine machine) {
+        this.node = builder.start();
         this.machine = machine;
         this.endpoint = new DeferredEndpoint(node, () -> machine.start(new NodeCluster(node, machine.link())));
         this.sessions = new Sessions(endpoint);
@@ -375,7 +375,7 @@ public final class SqlDatabase implements AutoCloseable {
             started = true;
             machine.setTimeouts(timeouts);
             try {
-                return new SqlDatabase(node.start(), machine);
+                return new SqlDatabase(node, machine);
             } catch (RuntimeException | Error e) {
                 machine.close();
                 throw e;
