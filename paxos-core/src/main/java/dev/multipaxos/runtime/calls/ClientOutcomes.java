@@ -232,6 +232,14 @@ public final class ClientOutcomes {
         }
     }
 
+    /** A response that must be sent even if the member stops before its next turn. */
+    public record LastReply(long connection, ClientMessage message) implements LoopEvent<CallEvents> {
+        @Override
+        public void deliverTo(CallEvents loop) {
+            loop.onClientReply(new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message)));
+        }
+    }
+
     private static final class Connection {
         private final long id;
         private final Map<Long, Boolean> sessions = new HashMap<>();

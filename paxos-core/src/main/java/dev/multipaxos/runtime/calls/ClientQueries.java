@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientQueries {
 
+    /** The text of a {@code STOPPED} response if the query may have caused the stop. */
+    private static final Bytes SUSPECT = Bytes.utf8("the member failed after it had started the query");
+
     private static final int TEXT_CHARS_MAX = 500;
 
     /** The interval between reports that a query is still running. */
@@ -261,18 +264,22 @@ final class ClientQueries {
         @Override
         public void fail(Throwable cause) {
             if (hasStarted && cause.getCause() != null) {
-                endAsSuspect();
+                end(Status.STOPPED, SUSPECT);
             } else {
                 end(Status.STOPPED, Bytes.EMPTY);
             }
         }
 
         /**
-         * Tells the client that its query may have caused the member's stop. If the query is known to be the cause,
-         * this must precede the stop, because a client leaves at the first response that reports one.
+         * Tells the client that its query is stopping the member. This must precede the stop, because a client leaves
+         * at the first response that reports one.
          */
-        private void endAsSuspect() {
-            end(Status.STOPPED, Bytes.utf8("the member failed after it had started the query"));
+        private void endAsCause() {
+            if (done.compareAndSet(false, true)) {
+                leave();
+                mailbox.add(new ClientOutcomes.LastReply(
+                        connection, new ClientMessage.QueryResult(id, Status.STOPPED, SUSPECT, 0, ErrorCode.NONE)));
+            }
         }
 
         @Override
@@ -304,7 +311,7 @@ final class ClientQueries {
             try {
                 result = known == 0 ? execution.serveOrQuery(at, queryBytes, this) : execution.query(at, queryBytes);
             } catch (StoreFailedException e) {
-                endAsSuspect();
+                endAsCause();
                 throw e;
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayRespond.getAsBoolean()) {
@@ -350,7 +357,7 @@ final class ClientQueries {
                         reject(ReplacedJar.reason(thrown));
                         continueWatch();
                     },
-                    this::endAsSuspect);
+                    this::endAsCause);
             isEvaluating = runner.submit(() -> execution.openQuery(at, queryBytes), mayRespond, receiver);
             hasView = isEvaluating && !waits;
             if (isEvaluating && known != 0) {

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.group;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Call;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
@@ -311,6 +312,9 @@ public final class EventLoop {
                 mailbox.close()) { // calls that were already delivered have been failed above
             if (loopEvent instanceof Call<?> call) {
                 call.fail(stopReason.exception(false));
+            } else if (loopEvent instanceof ClientOutcomes.LastReply reply) { // A client ignores a duplicate.
+                outbox.sendToClient(reply.connection(), reply.message());
+                outbox.flush();
             }
         }
     }

@@ -9,7 +9,10 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.util.ForwardingTransport;
+import dev.multipaxos.util.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,6 +52,34 @@ class FatalQueryTest {
             assertRunsOnce(
                     cluster,
                     () -> {
+                        throw new StoreFailedException("this key breaks the store", null);
+                    },
+                    "The request may be the cause");
+        }
+    }
+
+    /** The member then takes no further turn, in which it could send its queued responses. */
+    @Test
+    void a_query_that_stops_its_member_during_a_turn_is_not_repeated() {
+        CompletableFuture<Thread> applyThread = new CompletableFuture<>();
+        CompletableFuture<Void> inTurn = new CompletableFuture<>();
+        try (Cluster cluster = new Cluster(3).overTcp()) {
+            cluster.customizer = (id, builder) -> builder.transport(new ForwardingTransport(NettyTransport.tcp()) {
+                @Override
+                public void flush() {
+                    super.flush();
+                    Thread failing = applyThread.getNow(null);
+                    if (failing != null && failing.getName().equals("paxos-" + id + "-apply")) {
+                        inTurn.complete(null);
+                        Threads.join(failing);
+                    }
+                }
+            });
+            assertRunsOnce(
+                    cluster,
+                    () -> {
+                        applyThread.complete(Thread.currentThread());
+                        inTurn.join();
                         throw new StoreFailedException("this key breaks the store", null);
                     },
                     "The request may be the cause");
