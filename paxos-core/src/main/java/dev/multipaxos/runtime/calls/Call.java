@@ -80,10 +80,6 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         return requestBudget;
     }
 
-    int bytes() {
-        return bytes;
-    }
-
     public final long deadlineNanos() {
         return deadlineNanos;
     }

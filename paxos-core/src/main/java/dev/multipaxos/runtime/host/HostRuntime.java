@@ -358,7 +358,7 @@ public final class HostRuntime {
         return parts.callbacks();
     }
 
-    public List<WorkerPool> crews() {
+    public List<WorkerPool> pools() {
         return parts.workerPools().all();
     }
 }

@@ -29,7 +29,6 @@ final class TableShape {
     private final List<String> collations = new ArrayList<>(); // a COLLATE clause for each part of the key
     private final List<String> order = new ArrayList<>();
     private final boolean hasRowid;
-    private final boolean hasHiddenRowid;
     private final String select;
     private final String put;
     private final String delete;
@@ -65,7 +64,7 @@ final class TableShape {
                     + (row.getCells(2).getInteger() == 0 ? "" : " DESC"));
         }
         hasRowid = key.isEmpty();
-        hasHiddenRowid = hasRowid
+        boolean hasHiddenRowid = hasRowid
                 && (primaryKey == null
                         || statements
                                 .value("SELECT 1 FROM temp.pragma_index_list(?, 'main') WHERE origin = 'pk'", table)
@@ -122,11 +121,6 @@ final class TableShape {
 
     boolean hasRowid() {
         return hasRowid;
-    }
-
-    /** {@return whether the table has a rowid that is not its INTEGER PRIMARY KEY} */
-    boolean hasHiddenRowid() {
-        return hasHiddenRowid;
     }
 
     /** {@return a query for the images of all rows} */

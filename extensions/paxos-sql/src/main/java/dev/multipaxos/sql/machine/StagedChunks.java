@@ -48,10 +48,6 @@ final class StagedChunks {
         this.files = files;
     }
 
-    synchronized boolean isEmpty() {
-        return places.isEmpty();
-    }
-
     synchronized boolean has(long id, int index) {
         return places.containsKey(new Key(id, index));
     }

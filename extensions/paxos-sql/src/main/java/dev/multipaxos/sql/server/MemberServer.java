@@ -133,14 +133,14 @@ public final class MemberServer implements Endpoint, AutoCloseable {
             Readers.Reader reader = opening.by(database.readers());
             pool.execute(() -> {
                 try (opening) {
-                    responder.respond(toAnswer(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
+                    responder.respond(toReply(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
                 }
             });
             return;
         }
         String refusal = responder.writeRefusal();
         if (refusal != null) {
-            responder.respond(toAnswer(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
+            responder.respond(toReply(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
             return;
         }
         Write.Builder write = Write.newBuilder()
@@ -155,7 +155,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         sequencer.submit(step, false);
         CompletableFuture<?> unused = step.response().thenAccept(response -> {
             if (response.getStatus() == Response.Status.OK) {
-                responder.respond(toAnswer(response, step.batch()));
+                responder.respond(toReply(response, step.batch()));
             } else {
                 responder.redirect();
             }
@@ -198,7 +198,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         return all.build();
     }
 
-    private static Reply toAnswer(Response response, @Nullable Batch toPropose) {
+    private static Reply toReply(Response response, @Nullable Batch toPropose) {
         if (response.hasFailure()) {
             return Reply.newBuilder().setFailure(response.getFailure()).build();
         }

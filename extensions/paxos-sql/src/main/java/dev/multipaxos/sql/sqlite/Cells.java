@@ -2,7 +2,6 @@ package dev.multipaxos.sql.sqlite;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -146,12 +145,6 @@ public final class Cells {
             return of(bytes);
         }
         return rows.wasNull() ? NULL : of(new byte[0]); // The driver also returns null for an empty blob.
-    }
-
-    /** {@return the value of a blob column that is not NULL} */
-    public static Bytes bytes(ResultSet rows, int column) throws SQLException {
-        byte[] bytes = rows.getBytes(column);
-        return bytes == null ? Bytes.EMPTY : Bytes.wrap(bytes); // The driver also returns null for an empty blob.
     }
 
     public static List<Cell> readRow(ResultSet rows, int columns) throws SQLException {

@@ -53,7 +53,7 @@ final class HostThreads {
                         Event.Kind.SYNCED,
                         () -> isSyncing || runtime.storage().hasWork() || idleAt <= world.now(),
                         this::store));
-        for (WorkerPool pool : runtime.crews()) {
+        for (WorkerPool pool : runtime.pools()) {
             workers.put(pool.name(), new Worker(Event.Kind.EXECUTED, pool::hasWork, () -> work(pool)));
         }
     }

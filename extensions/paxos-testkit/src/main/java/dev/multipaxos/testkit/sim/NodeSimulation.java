@@ -228,10 +228,6 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         return faultHook;
     }
 
-    Clients clients() {
-        return clients;
-    }
-
     Load<?, ?> load() {
         return load;
     }

@@ -27,10 +27,6 @@ final class LongIntMap {
         insert(key, value + 1);
     }
 
-    int size() {
-        return size;
-    }
-
     private void insert(long key, int stored) {
         int at = place(key, keys.length);
         while (values[at] != 0) {

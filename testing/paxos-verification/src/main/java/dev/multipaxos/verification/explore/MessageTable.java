@@ -82,10 +82,6 @@ final class MessageTable {
         this.bounds = bounds;
     }
 
-    int size() {
-        return byId.size();
-    }
-
     NumberedMessage numberedMessage(int id) {
         return byId.get(id);
     }

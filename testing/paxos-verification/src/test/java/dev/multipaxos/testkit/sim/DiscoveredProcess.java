@@ -184,7 +184,7 @@ class DiscoveredProcess<C, R> {
                 stepped.storage().write();
                 stepped.storage().sync();
             }
-            for (WorkerPool pool : stepped.crews()) {
+            for (WorkerPool pool : stepped.pools()) {
                 for (int left = 64; left > 0 && pool.hasWork(); left--) {
                     pool.work();
                 }

@@ -155,7 +155,7 @@ final class ReleaseCluster {
                     host.storage().write();
                     host.storage().sync();
                 }
-                for (WorkerPool pool : host.crews()) {
+                for (WorkerPool pool : host.pools()) {
                     while (pool.hasWork()) {
                         pool.work();
                     }

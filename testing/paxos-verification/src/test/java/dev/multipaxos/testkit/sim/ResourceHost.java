@@ -60,7 +60,7 @@ final class ResourceHost extends ResourceProcess {
         options.retention = cluster.retention;
         options.groupsMax = GROUPS_MAX;
         runtime = HostRuntime.open(new HostSettings(options, List.of(type), listener, null, "", false), clock());
-        for (WorkerPool pool : runtime.crews()) {
+        for (WorkerPool pool : runtime.pools()) {
             if (pool.name().equals("apply")) {
                 addApplyThread(pool::hasWork, pool::work);
                 addApplyThread(pool::hasWork, pool::work);
