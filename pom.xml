@@ -10,7 +10,7 @@
   <packaging>pom</packaging>
   <name>Multipaxos</name>
   <description>Embeddable Multi-Paxos replication for Java 17 and later</description>
-  <!-- Public repositories require a project URL. This reserved name (RFC 2606) is a placeholder; replace it here, in scm, and in paxos-bom. -->
+  <!-- Public repositories require a project URL. This reserved name (RFC 2606) is a placeholder, which bin/release replaces. -->
   <url>https://multipaxos.invalid/</url>
   <inceptionYear>2026</inceptionYear>
   <licenses>
@@ -818,10 +818,35 @@
       </build>
     </profile>
     <profile>
-      <!-- Builds and signs the artifacts that a public repository requires. Javadoc warnings fail the build. -->
+      <!-- Builds and signs the artifacts that a public repository requires, for bin/release. Javadoc warnings fail the build. -->
       <id>release</id>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>license</id>
+                <phase>process-resources</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}</directory>
+                      <includes>
+                        <include>LICENSE</include>
+                        <include>NOTICE</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>

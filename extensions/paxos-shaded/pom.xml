@@ -14,6 +14,10 @@
   <name>Multipaxos :: Shaded</name>
   <description>The core, storage and transport in one jar, with relocated copies of protobuf-java and Netty</description>
 
+  <properties>
+    <maven.main.skip>true</maven.main.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
@@ -37,6 +41,8 @@
   </dependencies>
 
   <build>
+    <!-- Only the release profile fills this directory. Its files are not compiled. -->
+    <sourceDirectory>${project.build.directory}/bundled-sources</sourceDirectory>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -100,4 +106,48 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- This module has no sources of its own, so its source jar and Javadoc come from the modules that it bundles. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <version>3.11.0</version>
+            <executions>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>unpack-dependencies</goal>
+                </goals>
+                <configuration>
+                  <includeGroupIds>dev.multipaxos</includeGroupIds>
+                  <classifier>sources</classifier>
+                  <includes>dev/**/*.java</includes>
+                  <outputDirectory>${project.build.sourceDirectory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <legacyMode>true</legacyMode>
+              <additionalDependencies>
+                <additionalDependency>
+                  <groupId>org.jspecify</groupId>
+                  <artifactId>jspecify</artifactId>
+                  <version>${jspecify.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

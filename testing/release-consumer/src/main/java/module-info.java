@@ -1,0 +1,4 @@
+module com.example.counter {
+    requires dev.multipaxos.storage;
+    requires dev.multipaxos.transport.netty;
+}
